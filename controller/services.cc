@@ -12,11 +12,13 @@
 #include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/security/access_secret.h"
 #include "controller/cluster/tier/decide_alter_bucket.h"
+#include "controller/cluster/tier/decide_topic_restore.h"
 #include "controller/cluster/verdict.h"
 #include "controller/core.h"
 #include "controller/serve_method.h"
 #include "proto/loss_methods.h"
 #include "proto/tier_methods.h"
+#include "proto/topic_restore_methods.h"
 
 namespace controller {
 namespace {
@@ -126,6 +128,14 @@ void Controller::Core::serve_admin() {
   serve_method(proto::methods::kDeleteTopics, [this](const auto& request) {
     return cluster::delete_topics(request, *state_.head());
   });
+  serve_method(proto::methods::kRestoreTopic, [this](const auto& request) {
+    return cluster::begin_topic_restore(request, *state_.head(), settings_, random_);
+  });
+  serve_method(proto::methods::kCancelTopicRestore, [this](const auto& request) {
+    return cluster::cancel_topic_restore(request, *state_.head());
+  });
+  serve_method(proto::methods::kListTopicRestores,
+               [this](const auto&) { return cluster::list_topic_restores(*state_.head()); });
   serve_method(proto::methods::kCreatePartitions, [this](const auto& request) {
     return cluster::create_partitions(request, *state_.head(), random_);
   });
@@ -193,6 +203,9 @@ void Controller::Core::serve_movement() {
 void Controller::Core::serve_brokers() {
   serve_method(proto::methods::kAlterBucket, [this](const auto& request) {
     return cluster::alter_bucket(request, *state_.head(), random_);
+  });
+  serve_method(proto::methods::kReportTopicRestore, [this](const auto& request) {
+    return cluster::report_topic_restore(request, *state_.head(), settings_, random_);
   });
   serve_method(proto::methods::kReportLosses, [this](const auto& request) {
     return cluster::report_losses(request, *state_.head());

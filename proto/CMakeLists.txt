@@ -3,7 +3,7 @@ find_program(protoc_program protoc REQUIRED)
 pkg_check_modules(protobuf_lite REQUIRED IMPORTED_TARGET protobuf-lite)
 
 set(proto_generated)
-foreach(name IN ITEMS records controller quorum traffic link link_check otlp tier loss)
+foreach(name IN ITEMS records controller quorum traffic link link_check otlp tier loss topic_restore)
   set(stem ${CMAKE_BINARY_DIR}/gen/proto/${name}.pb)
   add_custom_command(
     OUTPUT ${stem}.cc ${stem}.h

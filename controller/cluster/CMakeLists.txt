@@ -9,7 +9,7 @@ moldau_library(cluster
     topics/tiering_rules.cc
     topics/topic_rules.cc brokers/producer_id_allocator.cc links/decide_alter_link.cc links/decide_describe_links.cc
     links/decide_mirrors.cc links/decide_sync_link.cc links/link_metrics.cc links/link_reports.cc links/link_rules.cc
-    links/mirror_states.cc links/accepted_configs.cc tier/decide_alter_bucket.cc
+    links/mirror_states.cc links/accepted_configs.cc tier/decide_alter_bucket.cc tier/decide_topic_restore.cc
     partitions/large_change.cc
     capacity.cc health/decide_losses.cc health/metadata_usage.cc
   DEPS base config wire meta place proto)
@@ -21,9 +21,9 @@ moldau_test(cluster_test
     partitions/replica_sizes_test.cc random_cluster.cc random_cluster_directories.cc random_cluster_test.cc
     security/audit_calls_test.cc security/callers_test.cc security/decide_access_test.cc
     tier/decide_alter_bucket_test.cc topics/decide_configs_test.cc topics/decide_topics_test.cc
-    topics/tiering_rules_test.cc
+    topics/tiering_rules_test.cc tier/decide_topic_restore_test.cc
     partitions/large_change_test.cc
-    capacity_test.cc
+    capacity_test.cc health/decide_losses_test.cc
   DEPS cluster)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(cluster_test PRIVATE rapidcheck)

@@ -14,6 +14,7 @@
 #include "common/wire/msg/moldau_admin_response.h"
 #include "proto/link_methods.h"
 #include "proto/loss_methods.h"
+#include "proto/topic_restore_methods.h"
 #include "proto/traffic.pb.h"
 
 namespace broker::api {
@@ -23,15 +24,16 @@ using wire::ErrorCode;
 
 // What Kafka's own protocol has no word for, or fewer words than people need.
 constexpr std::string_view kMethods[] = {
-    proto::methods::kAddVoter,          proto::methods::kAlterLink,
-    proto::methods::kAlterMirrors,      proto::methods::kAlterPartitionReassignments,
-    proto::methods::kClusterHealth,     proto::methods::kDescribeLinks,
-    proto::methods::kDescribeQuorum,    proto::methods::kDrainBroker,
-    proto::methods::kElectLeaders,      proto::methods::kListPartitionReassignments,
-    proto::methods::kMayRestart,        proto::methods::kRebalance,
-    proto::methods::kRemoveVoter,       proto::methods::kResumeBroker,
-    proto::methods::kUnregisterBroker,  proto::methods::kListLosses,
-    proto::methods::kAcknowledgeLosses,
+    proto::methods::kAddVoter,           proto::methods::kAlterLink,
+    proto::methods::kAlterMirrors,       proto::methods::kAlterPartitionReassignments,
+    proto::methods::kClusterHealth,      proto::methods::kDescribeLinks,
+    proto::methods::kDescribeQuorum,     proto::methods::kDrainBroker,
+    proto::methods::kElectLeaders,       proto::methods::kListPartitionReassignments,
+    proto::methods::kMayRestart,         proto::methods::kRebalance,
+    proto::methods::kRemoveVoter,        proto::methods::kResumeBroker,
+    proto::methods::kUnregisterBroker,   proto::methods::kListLosses,
+    proto::methods::kAcknowledgeLosses,  proto::methods::kRestoreTopic,
+    proto::methods::kCancelTopicRestore, proto::methods::kListTopicRestores,
 };
 
 base::Bytes traffic_of(Node& node) {

@@ -48,6 +48,7 @@
 #include "common/wire/msg/update_features_response.h"
 #include "proto/link_methods.h"
 #include "proto/loss_methods.h"
+#include "proto/topic_restore_methods.h"
 
 namespace broker::api {
 namespace {
@@ -61,8 +62,20 @@ bool is_read_only(const wire::MoldauAdminRequest& request) {
       methods::kClusterHealth,  methods::kDescribeLinks,
       methods::kDescribeQuorum, methods::kListPartitionReassignments,
       methods::kMayRestart,     methods::kTraffic,
-      methods::kListLosses};
+      methods::kListLosses,     methods::kListTopicRestores};
   return std::ranges::count(kReadOnlyMethods, request.method) > 0;
+}
+
+// A restore makes one topic's records readable under another name.
+bool may_restore_topic(const Caller& caller, const wire::MoldauAdminRequest& request) {
+  using enum auth::Operation;
+  const Permission source{.api = request.method, .topic = kRead, .changes = true};
+  const Permission target{
+      .api = request.method, .topic = kCreate, .cluster = kCreate, .changes = true};
+  proto::RestoreTopicRequest restore;
+  return restore.ParseFromArray(request.payload.data(), static_cast<int>(request.payload.size())) &&
+         Permit(caller, source).topic(restore.source_name()) &&
+         Permit(caller, target).topic_or_cluster(restore.name());
 }
 
 }  // namespace
@@ -141,7 +154,10 @@ bool guard(Context& context, wire::MoldauAdminRequest& request,
   // The audit log names the method instead of the API.
   Permission row = *permission_of("MoldauAdmin");
   row.api = request.method;
-  return Permit(context.caller, row).cluster() || deny(reply, kClusterDenied);
+  if (!Permit(context.caller, row).cluster()) return deny(reply, kClusterDenied);
+  return request.method != proto::methods::kRestoreTopic ||
+         may_restore_topic(context.caller, request) ||
+         deny(reply, wire::ErrorCode::kTopicAuthorizationFailed);
 }
 
 bool guard(Context& context, wire::CreateAclsRequest& request,

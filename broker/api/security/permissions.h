@@ -145,7 +145,8 @@ inline constexpr auto kPermissions = [] {
       {.api = "MoldauAdmin",
        .cluster = kAlter,
        .changes = true,
-       .note = "Describe is enough for read-only methods."},
+       .note = "Describe is enough for read-only methods. Restoring a topic also needs Read on its "
+               "old name and Create on the new one."},
       {.api = "MoldauDescribeTiers",
        .topic = kDescribe,
        .cluster = kDescribe,

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "proto/link_methods.h"
 #include "proto/loss_methods.h"
+#include "proto/topic_restore_methods.h"
 
 namespace controller::cluster {
 namespace {
@@ -44,6 +45,10 @@ Resources changed_by(const std::string& request_bytes, const std::string& reply_
     for (const auto& each : reply.resources()) {
       if (!each.has_error()) all.push_back(resource_of(each));
     }
+  } else if constexpr (requires { reply.restore(); }) {
+    all.push_back("Topic:" + reply.restore().name());
+    if (reply.restore().source_name() != reply.restore().name())
+      all.push_back("Topic:" + reply.restore().source_name());
   } else if constexpr (requires { request.broker_id(); }) {
     all.push_back("Broker:" + std::to_string(request.broker_id()));
   } else if constexpr (requires { request.id(); }) {
@@ -67,6 +72,8 @@ const std::map<std::string_view, ChangedBy>& changing_methods() {
       row_of(methods::kAcknowledgeLosses),
       row_of(methods::kCreateTopics),
       row_of(methods::kDeleteTopics),
+      row_of(methods::kRestoreTopic),
+      row_of(methods::kCancelTopicRestore),
       row_of(methods::kCreatePartitions),
       row_of(methods::kAlterConfigs),
       row_of(methods::kIncrementalAlterConfigs),

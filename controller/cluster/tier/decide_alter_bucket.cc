@@ -30,6 +30,13 @@ std::unexpected<Refusal> unrestorable(const std::string& what) {
   return refuse(ErrorCode::kInvalidRequest, "The backup cannot be restored: " + what + ".");
 }
 
+// The restores of topics have their own requests, so their progress must not fail this one.
+meta::Bucket with_topic_restores(const proto::BucketRecord& record, const meta::Image& image) {
+  meta::Bucket bucket = meta::bucket_of(record);
+  if (image.bucket() != nullptr) bucket.topic_restores = image.bucket()->topic_restores;
+  return bucket;
+}
+
 Verdict<void> check_bucket_request(const proto::AlterBucketRequest& request,
                                    const meta::Image& image) {
   if (image.level() < base::kTierLevel) {
@@ -42,7 +49,7 @@ Verdict<void> check_bucket_request(const proto::AlterBucketRequest& request,
     return refuse(ErrorCode::kBrokerNotAvailable, "Another broker makes the backup now.");
   const meta::Bucket* bucket = image.bucket();
   if (request.has_expected() != (bucket != nullptr) ||
-      (bucket != nullptr && *bucket != meta::bucket_of(request.expected()))) {
+      (bucket != nullptr && *bucket != with_topic_restores(request.expected(), image))) {
     return refuse(ErrorCode::kInvalidUpdateVersion, "The record of the bucket has changed.");
   }
   const RestoreStage stage = bucket == nullptr ? RestoreStage::kNone : bucket->restore_stage;
@@ -133,21 +140,6 @@ Verdict<void> check_restored_topics(const proto::BackupMetadata& metadata) {
   return {};
 }
 
-Verdict<void> restore_metadata(const proto::BackupMetadata& metadata, const meta::Image& image,
-                               base::Random& random, RestoredRecords& out) {
-  if (auto good = check_restored_topics(metadata); !good) return good;
-  for (const proto::Record& record : metadata.records()) {
-    const auto lacks = lacks_restored_record(record, image);
-    if (!lacks) return std::unexpected(lacks.error());
-    if (*lacks) out.push_back(record);
-  }
-  for (const auto& topic : metadata.topics()) {
-    if (image.topic(topic.name()) || image.topic(meta::from_proto(topic.topic_id()))) continue;
-    if (auto good = restore_topic(topic, image, random, out); !good) return good;
-  }
-  return {};
-}
-
 // The old cluster went on handing out IDs after its backup, so no place in its range is safe.
 void leave_producer_id_range(std::int64_t former, const meta::Image& image, base::Random& random,
                              RestoredRecords& out) {
@@ -172,17 +164,37 @@ Decision<proto::AlterBucketReply> alter_bucket(const proto::AlterBucketRequest& 
   }
   if (request.has_former_producer_id_range())
     leave_producer_id_range(request.former_producer_id_range(), image, random, out.records);
-  if (request.has_next())
-    *out.records.emplace_back().mutable_bucket() = meta::record_of(meta::bucket_of(request.next()));
+  if (request.has_next()) {
+    *out.records.emplace_back().mutable_bucket() =
+        meta::record_of(with_topic_restores(request.next(), image));
+  }
   out.reply.set_decided_offset(image.offset().value());
   return out;
 }
 
-Verdict<void> check_not_restoring(std::string_view topic, const meta::Image& image) {
-  if (image.bucket() == nullptr || !image.bucket()->is_restoring() ||
-      meta::is_internal_topic(topic)) {
-    return {};
+Verdict<void> restore_metadata(const proto::BackupMetadata& metadata, const meta::Image& image,
+                               base::Random& random, RestoredRecords& out) {
+  if (auto good = check_restored_topics(metadata); !good) return good;
+  for (const proto::Record& record : metadata.records()) {
+    const auto lacks = lacks_restored_record(record, image);
+    if (!lacks) return std::unexpected(lacks.error());
+    if (*lacks) out.push_back(record);
   }
+  for (const auto& topic : metadata.topics()) {
+    if (image.topic(topic.name()) || image.topic(meta::from_proto(topic.topic_id()))) continue;
+    if (auto good = restore_topic(topic, image, random, out); !good) return good;
+  }
+  return {};
+}
+
+Verdict<void> check_not_restoring(std::string_view topic, const meta::Image& image) {
+  if (image.bucket() == nullptr || meta::is_internal_topic(topic)) return {};
+  for (const meta::TopicRestore& each : image.bucket()->topic_restores) {
+    if (each.is_under_way() && each.name == topic)
+      return refuse(ErrorCode::kBrokerNotAvailable,
+                    "A topic with this name is being restored from the bucket.");
+  }
+  if (!image.bucket()->is_restoring()) return {};
   return refuse(ErrorCode::kBrokerNotAvailable,
                 "The cluster is being restored from its bucket. Try again when that is done.");
 }

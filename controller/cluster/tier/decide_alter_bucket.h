@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "controller/cluster/decide.h"
 #include "controller/cluster/verdict.h"
@@ -18,6 +19,10 @@ inline constexpr std::int32_t kRestoreEpochMargin = 1000;
 // INVALID_REQUEST says that repeating the request cannot help.
 Decision<proto::AlterBucketReply> alter_bucket(const proto::AlterBucketRequest& request,
                                                const meta::Image& image, base::Random& random);
+
+// Adds the records for what the cluster lacks of `metadata`.
+Verdict<void> restore_metadata(const proto::BackupMetadata& metadata, const meta::Image& image,
+                               base::Random& random, std::vector<proto::Record>& out);
 
 // Returns a refusal if a restore is under way, because a new topic could take the name of one that
 // is yet to be restored. The restore itself needs the internal topics.
