@@ -58,9 +58,9 @@ using ObjectResult = std::expected<T, ObjectError>;
 
 enum class ObjectLane : std::uint8_t { kSmall, kRead, kUpload };
 
-// Creates or replaces an object, which appears whole or not at all. The store verifies a CRC32C of
-// the bytes that were read here. A body with a file slice or of more than kSmallBytesMax uses the
-// upload lane, and any other the small one.
+// Creates or replaces an object, which appears whole or not at all. The store verifies a checksum
+// of the bytes that were read here. A body with a file slice or of more than kSmallBytesMax uses
+// the upload lane, and any other the small one.
 struct PutObject {
   static constexpr std::uint64_t kSmallBytesMax = std::uint64_t{1} << 20U;
   using Piece = std::variant<std::string, FileSlice>;

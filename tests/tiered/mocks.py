@@ -139,6 +139,7 @@ def entra(request: Request) -> Answer:
     wanted = {"grant_type": "client_credentials", "client_id": "client", "client_assertion": "federated",
               "client_assertion_type": "urn:ietf:params:oauth:client-assertion-type:jwt-bearer",
               "scope": "https://storage.azure.com/.default"}
-    if request[:2] != ("POST", "/tenant/oauth2/v2.0/token") or dict(urllib.parse.parse_qsl(request.body.decode())) != wanted:
+    form = dict(urllib.parse.parse_qsl(request.body.decode()))
+    if request[:2] != ("POST", "/tenant/oauth2/v2.0/token") or form != wanted:
         return 400, {}, b'{"error": "invalid_request", "error_description": "No federated identity matches."}'
     return 200, {}, json.dumps({"access_token": azure_token(), "expires_in": 3599}).encode()
