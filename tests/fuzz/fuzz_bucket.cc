@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "broker/tier/audit/segment_description.h"
 #include "broker/tier/core/keys.h"
 #include "broker/tier/core/manifest.h"
 #include "common/base/bytes.h"
@@ -69,12 +70,23 @@ void check_manifest(const std::string& bytes) {
   CHECK(manifest->totals().segments == manifest->tail.size());
 }
 
+// The first line is a segment's description, and the rest its indexes.
+void check_description(std::string_view text) {
+  const std::string_view line = text.substr(0, text.find('\n'));
+  auto description = tier::audit::parse_description(line);
+  if (!description) return;
+  text.remove_prefix(std::min(text.size(), line.size() + 1));
+  if (tier::audit::add_indexes(*description, text))
+    CHECK(description->entry.start < description->entry.end);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   check_s3_documents(text);
   check_manifest(with_checksum(text));
+  check_description(text);
   if (const auto key = tier::parse_key("", text)) CHECK(text.starts_with(key->topic));
   if (const auto folder = tier::parse_topic_folder("", text))
     CHECK(text.starts_with(folder->topic));
