@@ -7,7 +7,6 @@
 #include "broker/tier/copy/limits.h"
 #include "broker/tier/copy/partition_copier.h"
 #include "common/base/level.h"
-#include "common/base/mutant.h"
 
 namespace broker::tier {
 namespace {
@@ -47,7 +46,7 @@ io::Task<CopyResult<PartitionObjects::Loaded>> PartitionCopier::load_complete(
     const auto lacks = co_await objects_.lacks_later_manifest(loaded->manifest, generations);
     if (!lacks) co_return std::unexpected(lacks.error());
     gap.start = loaded->manifest->end;
-    if (*lacks && !MUTANT("tier-missing-manifest-is-empty"))
+    if (*lacks)
       why = "The bucket has segments, but has no manifest under " + folder + " that lists them.";
   }
   replaces_manifest_ = !why.empty() && losses_.is_given_up(gap, why);
@@ -85,8 +84,7 @@ bool PartitionCopier::pass_gap(const TierState& state) {
       partition_->config()->remote_when_full == config::WhenFull::kDropOldest &&
       losses_.given_up_end(from) < state.local_start)
     losses_.record_drop({from, state.local_start});
-  if (losses_.given_up_end(from) < state.local_start && !MUTANT("tier-bridges-gap-silently"))
-    return false;
+  if (losses_.given_up_end(from) < state.local_start) return false;
   gap_end_ = state.local_start;
   if (std::max(state.start, manifest_->start) >= manifest_->end) {
     services_.host.move_start(partition_, gap_end_);
