@@ -1,6 +1,7 @@
-// bench_manifest FOLDER COUNT: appends COUNT segments to the manifest in FOLDER/manifest, which has
-// no pages yet, and writes its new pages beside it. `./dev bench tiered` measures the memory that
-// they take, because uploading as many real segments would take many minutes.
+// bench_manifest FOLDER DAYS: gives the manifest in FOLDER/manifest, which has no pages yet, the
+// entries that a slow partition gets in so many days with the default configs, and writes its pages
+// beside it. `./dev bench tiered` measures the memory that they take, because it cannot wait a
+// year.
 #include "broker/tier/core/manifest.h"
 
 #include <cstdio>
@@ -10,6 +11,8 @@
 #include <string>
 
 #include "broker/tier/core/manifest_edits.h"
+#include "broker/tier/core/merge.h"
+#include "common/config/tier_config.h"
 
 namespace {
 
@@ -20,16 +23,38 @@ bool write_file(const std::string& path, const std::string& bytes) {
   return static_cast<bool>(file << bytes << std::flush);
 }
 
-bool grow(tier::Manifest& manifest, std::uint32_t count, const std::string& folder) {
-  const tier::PartitionKeys keys("", "any", manifest.topic_id, manifest.partition);
+bool grow(tier::Manifest& manifest, std::int64_t days, const std::string& folder) {
+  constexpr base::WallMs kDayMs = 86'400'000;
+  constexpr base::WallMs kUploadIntervalMs = 900'000;
+  const config::TierConfig defaults = config::TierConfig::from_settings({}).value();
+  std::uint32_t id_count = 0;
+  const auto next_id = [&] { return tier::stamped_id(manifest.name, id_count++ << 16U); };
   tier::RemoteSegment segment = manifest.tail.back();
-  for (std::uint32_t i = 0; i < count; ++i) {
+  segment.size = 900'000;  // The partition gets 1 kB a second.
+  base::Offset merge_from = manifest.end;
+  for (base::WallMs now = manifest.written_ms - (days * kDayMs); now < manifest.written_ms;
+       now += kUploadIntervalMs) {
     segment.start = manifest.end;
-    segment.end = manifest.end + 1'000'000;
-    segment.id = tier::stamped_id(manifest.name, i);
+    segment.end = manifest.end + 900;
+    segment.id = next_id();
+    segment.max_timestamp = segment.copied_ms = now;
     if (!tier::append(manifest, segment, manifest.epochs)) return false;
-    if (!tier::spill(manifest, segment.id, tier::kPageEntries)) continue;
-    const tier::Page& page = manifest.pages.back();
+    tier::spill(manifest, segment.id, tier::kPageEntries);
+    const auto parts =
+        tier::choose_merge(manifest, merge_from,
+                           {.count = static_cast<std::size_t>(defaults.merge_segments),
+                            .copied_before_ms = now - defaults.backup_retention_ms,
+                            .retention_ms = days * kDayMs,
+                            .now = now});
+    if (parts.empty()) continue;
+    tier::RemoteSegment merged = parts.back();
+    merged.start = parts.front().start;
+    merged.id = tier::merged_id(next_id());
+    merged.size *= parts.size();
+    tier::replace(manifest, {merged}, next_id, tier::kPageEntries);
+  }
+  const tier::PartitionKeys keys("", "any", manifest.topic_id, manifest.partition);
+  for (const tier::Page& page : manifest.pages) {
     const std::string key = keys.object(tier::KeyKind::kPage, page.start, page.id);
     if (!write_file(folder + key.substr(keys.folder().size()), encode_page(page))) return false;
   }
@@ -43,14 +68,14 @@ int main(int argc, char** argv) {
     const std::string folder = std::string(argv[1]) + "/";
     std::ifstream file(folder + "manifest", std::ios::binary);
     auto manifest = tier::decode_manifest(std::string(std::istreambuf_iterator<char>(file), {}));
-    const auto count = static_cast<std::uint32_t>(std::strtoul(argv[2], nullptr, 10));
+    const std::int64_t days = std::strtol(argv[2], nullptr, 10);
     if (manifest && manifest->pages.empty() && !manifest->tail.empty() &&
-        grow(*manifest, count, folder)) {
+        grow(*manifest, days, folder)) {
       return 0;
     }
   }
   std::fputs(
-      "usage: bench_manifest FOLDER COUNT\nFOLDER must be writable, and FOLDER/manifest must have "
+      "usage: bench_manifest FOLDER DAYS\nFOLDER must be writable, and FOLDER/manifest must have "
       "segments but no pages.\n",
       stderr);
   return 1;

@@ -31,19 +31,20 @@ from harness.wait import until
 
 DELAY, RECORD_SIZE, SEGMENTS, PATIENCE = 0.030, 1000, 8, 1800
 HOT_RATE, COLD_BYTES_PER_SECOND = 2000, 50e6
-GROWN_PARTITIONS = 10
 # Every record is uploaded and leaves the disk within seconds.
 TIERED = {"remote.storage.enable": "true", "local.retention.ms": "1000", "moldau.remote.upload.max.ms": "1000"}
+TIERED_OPTIONS = [word for key, value in TIERED.items() for word in ("-c", f"{key}={value}")]
 PROMPT = {"remote.log.manager.task.interval.ms": "500", "log.retention.check.interval.ms": "500",
           "log.segment.delete.delay.ms": "0", "moldau.s3.backup.interval.ms": "500"}
 COLD_READ = "cold read of one partition, relative to a plain download"
 FIRST_BYTE = "first records of a cold read, round trips"
 HOT_P99 = "p99 of a hot consumer beside a cold one at 50 MB/s, relative to its p99 alone"
 UPLOAD_CPU = "CPU time for uploading, relative to that for producing"
-MEMORY = "added memory with these remote segments, MB"
+MEMORY = "added memory after a year of these partitions, MB"
+IDLE = "PUT and LIST requests of three idle brokers in a day"
 RESTORE = "restore of these partitions until the first read, s"
-TARGETS = {COLD_READ: ">= 0.8", FIRST_BYTE: "<= 3", HOT_P99: "<= 1.2", UPLOAD_CPU: "<= 1", MEMORY: "<= 50",
-           RESTORE: "<= 60"}
+TARGETS = {COLD_READ: ">= 0.8", FIRST_BYTE: "<= 3", HOT_P99: "<= 1.2", UPLOAD_CPU: "<= 1", MEMORY: "<= 200",
+           RESTORE: "<= 60", IDLE: "<= 10,000"}
 Figures = dict[str, float]
 
 
@@ -66,6 +67,8 @@ class Bench:
         self.proxy = sites.start_proxy(self.minio)
 
     def start_node(self, prefix: str, settings: dict[str, str]) -> Moldau:
+        # This is the checksum that brokers choose for Amazon S3.
+        settings = {"moldau.s3.checksum": "crc32c", **settings}
         node = self.sites.new_moldau({**self.minio.settings(prefix, through=self.proxy), **settings})
         node.ready_within = PATIENCE
         node.start()
@@ -139,8 +142,7 @@ class ColdTopic:
         began = cpu_seconds(pid)
         self.bench.load("produce", node, "cold", "--records", self.records)
         produced = cpu_seconds(pid)
-        self.bench.sites.commands(node.bootstrap).run(
-            "topic", "alter", "cold", *(word for key, value in TIERED.items() for word in ("-c", f"{key}={value}")))
+        self.bench.sites.commands(node.bootstrap).run("topic", "alter", "cold", *TIERED_OPTIONS)
         until("the local segments are gone", PATIENCE, retry_on=(OSError,), explain=lambda: node.log()[-3000:],
               condition=lambda: not any(each.stat().st_size for each in Path(node.logs, "cold-0").glob("*.log")))
         uploaded, gigabytes = cpu_seconds(pid), sum(self.objects().values()) / 1e9
@@ -218,8 +220,8 @@ def measure_reads(bench: Bench) -> Figures:
     return figures
 
 
-def grow_manifests(bench: Bench, prefix: str, segments: int) -> None:
-    """Adds entries to the newest manifest of each partition. Their segments do not exist, and are never read."""
+def grow_manifests(bench: Bench, prefix: str) -> None:
+    """Adds a year's entries to the newest manifest of each partition. Their segments do not exist."""
     newest: dict[str, str] = {}
     for key in sorted(bench.minio.objects(prefix)):
         if "/manifests/" in key and key.endswith(".manifest"):
@@ -227,7 +229,7 @@ def grow_manifests(bench: Bench, prefix: str, segments: int) -> None:
     for partition, key in newest.items():
         folder = Path(bench.sites.new_folder())
         (folder / "manifest").write_bytes(bench.minio.get(key))
-        run([str(bench.sites.binaries / "bench_manifest"), str(folder), str(segments // len(newest))])
+        run([str(bench.sites.binaries / "bench_manifest"), str(folder), "365"])
         for page in folder.glob("*.page"):
             bench.minio.put(partition + page.name, page.read_bytes())
         bench.minio.put(key, (folder / "manifest").read_bytes())
@@ -235,20 +237,42 @@ def grow_manifests(bench: Bench, prefix: str, segments: int) -> None:
 
 def measure_memory(bench: Bench) -> Figures:
     """Compares two restored nodes that differ only in the number of remote segments."""
-    def resident(prefix: str, segments: int) -> float:
-        bench.fill_bucket(prefix, GROWN_PARTITIONS)
-        grow_manifests(bench, prefix, segments)
-        node = bench.restore(prefix)
-        for partition in range(GROWN_PARTITIONS):
-            await_first_read(node, partition)
-        until("all manifests", PATIENCE, lambda: node.metric("moldau_tier_remote_segments") >= segments)
-        megabytes = node.memory() / 1e6
-        discard(node)
-        return megabytes
+    partitions = bench.arguments.slow_partitions
 
-    segments = bench.arguments.segments // GROWN_PARTITIONS * GROWN_PARTITIONS
-    say(f"loading {segments:,} remote segments")
-    return {"remote segments": segments, MEMORY: resident("many/", segments) - resident("few/", 0)}
+    def resident(prefix: str, is_grown: bool) -> tuple[float, float]:
+        bench.fill_bucket(prefix, partitions)
+        bench.proxy.set()
+        if is_grown:
+            grow_manifests(bench, prefix)
+        node = bench.restore(prefix)
+        for partition in range(partitions):
+            await_first_read(node, partition)
+        figures = node.memory() / 1e6, node.metric("moldau_tier_remote_segments")
+        discard(node)
+        return figures
+
+    say(f"loading a year of {partitions:,} slow partitions")
+    (grown, segments), (new, _) = resident("year/", True), resident("new/", False)
+    return {"slow partitions": partitions, "their remote segments after a year": segments, MEMORY: grown - new}
+
+
+def measure_idle(bench: Bench) -> Figures:
+    """The cluster has the default configs, and a tiered topic whose records are in the bucket."""
+    seconds = bench.arguments.idle_seconds
+    say(f"counting the requests of three idle brokers for {seconds:g} s")
+    cluster = bench.sites.new_cluster(settings=bench.minio.settings("idle/", through=bench.proxy))
+    cluster.start()
+    commands = bench.sites.commands(cluster.bootstrap)
+    commands.run("topic", "create", "idle", "-p", "3", *TIERED_OPTIONS)
+    commands.run("produce", "idle", lines="one\n")
+    time.sleep(seconds / 4)  # The start, the upload and the backup after it do not count.
+    before = bench.proxy.counts()
+    time.sleep(seconds)
+    counts = bench.proxy.counts() - before
+    for member in cluster.members():
+        member.kill()
+    return {IDLE: (counts["PUT"] + counts["POST"] + counts["LIST"]) * 86400 / seconds,
+            "their GET requests": counts["GET"] * 86400 / seconds}
 
 
 def measure_restore(bench: Bench) -> Figures:
@@ -265,18 +289,19 @@ def measure_restore(bench: Bench) -> Figures:
 
 
 def main() -> None:
-    parts = {"reads": measure_reads, "memory": measure_memory, "restore": measure_restore}
+    parts = {"reads": measure_reads, "memory": measure_memory, "restore": measure_restore, "idle": measure_idle}
     parser = argparse.ArgumentParser(prog="./dev bench tiered", description=__doc__)
     parser.add_argument("--megabytes", type=int, default=1000, help="the size of the partition that is read")
     parser.add_argument("--seconds", type=float, default=10, help="how long each p99 is measured")
     parser.add_argument("--runs", type=int, default=3, help="how many measurements each median has")
-    parser.add_argument("--segments", type=int, default=100_000, help="how many remote segments are loaded")
+    parser.add_argument("--slow-partitions", type=int, default=1000, help="how many partitions get a year's segments")
+    parser.add_argument("--idle-seconds", type=float, default=600, help="how long idle requests are counted")
     parser.add_argument("--partitions", type=int, default=10_000, help="how many partitions are restored")
     parser.add_argument("--quick", action="store_true", help="use small sizes, which only show that it works")
     parser.add_argument("--only", nargs="+", choices=parts, default=list(parts))
     parser.add_argument("--binaries", type=Path, default=ROOT / "build/release/bin")
     if parser.parse_args().quick:
-        parser.set_defaults(megabytes=64, seconds=1, runs=1, segments=5000, partitions=20)
+        parser.set_defaults(megabytes=64, seconds=1, runs=1, slow_partitions=5, idle_seconds=20, partitions=20)
     arguments = parser.parse_args()
     exit_on_sigterm()
     (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
