@@ -2,20 +2,24 @@
 
 #include "broker/hosting/hosting.h"
 #include "broker/log/directories/log_directories.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/cleanup/cleanup.h"
 #include "broker/tier/copy/copier.h"
 #include "broker/tier/core/manifest.h"
 #include "broker/tier/read/remote_reader.h"
+#include "broker/tier/undo/topic_restorer.h"
 #include "common/io/object_store.h"
 
 namespace broker {
 
 Tiering::Tiering(Node& node, io::ObjectStore& store, base::Random random)
     : node_(node), backups_(std::make_unique<tier::Backups>(node, store, random.split("backups"))) {
-  make_copier(store, random.split("copier"));
-  make_reader(store);
-  make_cleanup(store);
+  make_copier(backups_->store(), random.split("copier"));
+  make_reader(backups_->store());
+  make_cleanup(backups_->store());
+  topic_restorer_ = std::make_unique<tier::TopicRestorer>(node, backups_->store(), ownership(),
+                                                          random.split("topic restorer"));
 }
 
 Tiering::~Tiering() = default;
@@ -24,10 +28,12 @@ void Tiering::on_change(const meta::Image& image, const meta::Delta& delta) {
   if (node_.stopping) return;
   backups_->on_change(delta);
   if (copier_) copier_->on_change(image, delta);
+  if (topic_restorer_) topic_restorer_->on_change();
   configure_reader(image, delta);
 }
 
 void Tiering::stop() {
+  topic_restorer_.reset();
   copier_.reset();
   backups_->stop();
   reader_->stop();
@@ -55,9 +61,11 @@ const tier::Ownership& Tiering::ownership() const { return backups_->ownership()
 
 void Tiering::make_cleanup(io::ObjectStore& store) {
   cleanup_ = std::make_unique<tier::Cleanup>();
-  cleanup_->start({store, node_.reactors[0]->executor, node_.clock, node_.diag, *node_.config.tier,
-                   node_.broker_id, [this] { return node_.image(); },
-                   [this] { return ownership().may_write(); }});
+  cleanup_->start(
+      {store, node_.reactors[0]->executor, node_.clock, node_.diag, *node_.config.tier,
+       node_.broker_id, [this] { return node_.image(); },
+       [this] { return ownership().may_write(); },
+       [this](const meta::Loss& loss) { return node_.loss_reports->is_acknowledged(loss); }});
 }
 
 void Tiering::make_reader(io::ObjectStore& store) {
@@ -66,6 +74,10 @@ void Tiering::make_reader(io::ObjectStore& store) {
     auto found = manifests_.find(partition.topic_id(), partition.index());
     if (found.is_unreadable) return std::unexpected(tier::Missing{std::move(found.error)});
     return std::move(found.manifest);
+  };
+  const auto on_failure = [this](const Partition& partition, const std::string& why) {
+    manifests_.note_failed_read({partition.topic_id(), partition.index()}, why,
+                                node_.clock.wall_ms());
   };
   tier::RemoteReader::CacheLocation location{.name = node_.cluster_id + "." +
                                                      std::to_string(node_.broker_id.value())};
@@ -76,7 +88,7 @@ void Tiering::make_reader(io::ObjectStore& store) {
   }
   reader_ = std::make_unique<tier::RemoteReader>(
       tier::RemoteReader::Services{store, node_.disk, node_.diag, node_.reactors[0]->executor,
-                                   find_manifest},
+                                   find_manifest, on_failure},
       *node_.config.tier, location, config::TierLimits::resolve({.given = &node_.config.given}));
   node_.remote_reader = reader_.get();
 }

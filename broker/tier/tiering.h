@@ -22,6 +22,7 @@ class Cleanup;
 class Copier;
 class Ownership;
 class RemoteReader;
+class TopicRestorer;
 }  // namespace tier
 
 class Tiering {
@@ -59,6 +60,7 @@ class Tiering {
   std::unique_ptr<tier::Copier> copier_;  // is null after stop()
   std::unique_ptr<tier::RemoteReader> reader_;
   std::unique_ptr<tier::Cleanup> cleanup_;
+  std::unique_ptr<tier::TopicRestorer> topic_restorer_;  // is null after stop()
 };
 
 }  // namespace broker

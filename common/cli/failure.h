@@ -16,6 +16,7 @@ enum class Exit : int {
   kDataLocked = 4,      // moldau dev: another process owns the data directory
   kCorrupt = 5,         // log dump: the file is damaged
   kRejectedSchema = 6,  // A schema is incompatible or invalid.
+  kIncomplete = 7,      // A restore has finished, but records are or may be missing.
 };
 
 class Failure : public std::exception {

@@ -13,6 +13,7 @@
 #include "cli/command/topics/topic_describe.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/command/topics/topic_replication.h"
+#include "cli/command/topics/topic_restore.h"
 #include "cli/text/shared.h"
 #include "common/admin/topics.h"
 #include "common/cli/table.h"
@@ -309,8 +310,8 @@ std::vector<std::string> topic_names(Context& context) {
 }
 
 void add_topic_commands(CLI::App& root, Context& context) {
-  CLI::App* topic =
-      root.add_subcommand("topic", "Create, list, describe, alter, copy and delete topics");
+  CLI::App* topic = root.add_subcommand(
+      "topic", "Create, list, describe, alter, copy, delete and restore topics");
   topic->require_subcommand(1);
   add_create(*topic, context);
   add_topic_list_command(*topic, context);
@@ -319,6 +320,7 @@ void add_topic_commands(CLI::App& root, Context& context) {
   add_topic_copy_command(*topic, context);
   add_delete_records_command(*topic, context);
   add_delete(*topic, context);
+  add_topic_restore_command(*topic, context);
 }
 
 }  // namespace cli
