@@ -147,10 +147,6 @@ void Broker::begin() {
   node_.directories = directories_.get();
   metadata_ = std::make_unique<MetadataFollower>(home(), seams_.controller, seams_.diag,
                                                  seams_.random.split("metadata"));
-  loss_reports_ = std::make_unique<LossReports>(LossReports::Services{
-      home(), node_.clock, seams_.diag, *controller_, node_.broker_id,
-      [this] { return registrar_->epoch(); }, [this] { return metadata_->image(); }});
-  node_.loss_reports = loss_reports_.get();
   producer_ids_ = std::make_unique<ProducerIds>(node_.broker_id, home(), *controller_, *registrar_);
   host_partitions();
   describe_heartbeats();
@@ -224,6 +220,10 @@ void Broker::make_coordinators() {
 }
 
 void Broker::host_partitions() {
+  loss_reports_ = std::make_unique<LossReports>(LossReports::Services{
+      home(), node_.clock, seams_.diag, *controller_, node_.broker_id,
+      [this] { return registrar_->epoch(); }, [this] { return metadata_->image(); }});
+  node_.loss_reports = loss_reports_.get();
   hosting_ = std::make_unique<Hosting>(
       node_, seams_.disk, *directories_, home(), seams_.random.split("hosting"),
       Hosting::Chores{

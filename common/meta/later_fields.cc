@@ -96,8 +96,9 @@ void with_access_subject(const proto::Record& record, const Image& image, const 
   }
 }
 
-std::string loss_subject(const proto::LossRecord& of) {
-  return "loss " + std::to_string(of.id()) + "/";
+void with_loss_subject(const proto::LossRecord& loss, const auto& visit) {
+  visit(loss, loss.removed() ? Does::kRemove : Does::kState,
+        [](const auto& of) { return "loss " + std::to_string(of.id()) + "/"; });
 }
 
 // Calls `visit(message, does, subject)`; `subject(message)` names what the record is about.
@@ -154,8 +155,7 @@ void with_subject(const proto::Record& record, const Image& image, const auto& v
     case proto::Record::kBucket:
       return visit(record.bucket(), Does::kState, fixed("bucket"));
     case proto::Record::kLoss:
-      return visit(record.loss(), record.loss().removed() ? Does::kRemove : Does::kState,
-                   loss_subject);
+      return with_loss_subject(record.loss(), visit);
     case proto::Record::kDeletedTopic:  // It is derived from a record that removes its subject.
     case proto::Record::kReplicaDirectories:  // It has many subjects, and is in no snapshot.
     case proto::Record::KIND_NOT_SET:

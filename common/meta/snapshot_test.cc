@@ -95,6 +95,19 @@ constexpr proto::ConfigResource kNamedResources[] = {proto::CONFIG_RESOURCE_BROK
                                                      proto::CONFIG_RESOURCE_GROUP,
                                                      proto::CONFIG_RESOURCE_CLIENT_METRICS};
 
+bool fill_broker_change(const std::string& fields, proto::BrokerChangeRecord& out) {
+  parsed(out, fields);
+  out.set_broker_id(1);
+  out.set_broker_epoch(1);
+  return true;
+}
+
+bool fill_loss(const std::string& fields, base::Random& random, proto::LossRecord& out) {
+  parsed(out, fields);
+  out.set_removed(random.below(2) == 0);
+  return true;
+}
+
 // A record of this kind with all fields set, but for what it must fit to. False when there is none
 // of the kind.
 bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image,
@@ -134,10 +147,7 @@ bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image
       out.mutable_producer_ids()->set_next_id(1000);
       return true;
     case proto::Record::kBrokerChange:
-      parse(out.mutable_broker_change());
-      out.mutable_broker_change()->set_broker_id(1);
-      out.mutable_broker_change()->set_broker_epoch(1);
-      return true;
+      return fill_broker_change(fields, *out.mutable_broker_change());
     case proto::Record::kBalancing:
       return parse(out.mutable_balancing());
     case proto::Record::kReplicaDirectories:
@@ -147,9 +157,7 @@ bool fill(proto::Record::KindCase kind, base::Random& random, const Image& image
     case proto::Record::kBucket:
       return parse(out.mutable_bucket());
     case proto::Record::kLoss:
-      parse(out.mutable_loss());
-      out.mutable_loss()->set_removed(random.below(2) == 0);
-      return true;
+      return fill_loss(fields, random, *out.mutable_loss());
     case proto::Record::kDeletedTopic:
       return parse(out.mutable_deleted_topic());
     case proto::Record::kTopic:  // the test makes one

@@ -149,6 +149,9 @@ def check_built(root, files):
         for part in re.findall(r"include\((\w+\.cmake)\)", text):  # what a long list was split into
             text += read(root, os.path.join(os.path.dirname(lists), part))
         words = re.findall(r"[\w./*${}\-]+", text)
+        globbed = " ".join(re.findall(r"moldau_sources\(\w+ \w+ ([^)]+)\)", text)).split()
+        if (os.path.dirname(relative) or ".") in globbed:
+            continue
         stems = {relative, relative.removesuffix(".cc")}
         if not any(w in stems or ("*" in w and fnmatch.fnmatch(relative, w)) for w in words):
             problems.append(f"{path} is not named in {lists}")

@@ -1,5 +1,5 @@
 // The two small objects that accompany a segment's .log object, as Aiven's plugin for Apache Kafka
-// writes them without compression and encryption. Moldau never reads the .rsm-manifest.
+// writes them without compression and encryption. Brokers never read the .rsm-manifest.
 #pragma once
 
 #include <cstdint>
