@@ -195,6 +195,7 @@ class PartitionCopier {
   base::Instant committed_at_ = base::Instant::min();
 
   bool awaits_objects_ = false;       // A later manifest may still arrive, so it is loaded again.
+  bool has_extended_ = false;         // A manifest in memory may reach further than the stored one.
   int lossy_loads_ = 0;               // So many loads in a row have found a manifest missing.
   bool replaces_manifest_ = false;    // Somebody has given up the one in the bucket.
   std::vector<OffsetRange> missing_;  // The last audit has not found the objects of these.

@@ -29,7 +29,8 @@ std::shared_ptr<const Manifest> extended_to(Manifest manifest, base::Offset end)
 // Fails if the newest manifest is lost, unless somebody has given it up.
 io::Task<CopyResult<PartitionObjects::Loaded>> PartitionCopier::load_complete(
     std::vector<meta::BucketAncestor> generations) {
-  auto loaded = co_await objects_.load(generations, manifest_ ? manifest_ : served_);
+  const auto known = manifest_ ? manifest_ : served_;
+  auto loaded = co_await objects_.load(generations, has_extended_ ? nullptr : known);
   if (!loaded && !loaded.error().is_lost_object()) co_return loaded;
   const TierState state = partition_->tiers.state();
   const bool is_empty = state.end == base::Offset(0);
@@ -70,7 +71,8 @@ CopyResult<PartitionObjects::Loaded> PartitionCopier::reach_restored_end(Loaded 
     return copy_error("The bucket has no manifest under " + objects_.keys().manifests_folder() +
                       " with all records of the backup. See `moldau loss list`.");
   }
-  if (*end > loaded.manifest->end) loaded.manifest = extended_to(*loaded.manifest, *end);
+  has_extended_ = *end > loaded.manifest->end;
+  if (has_extended_) loaded.manifest = extended_to(*loaded.manifest, *end);
   return loaded;
 }
 

@@ -9,6 +9,7 @@
 
 #include "broker/log/segments/log_base.h"
 #include "broker/tier/copy/partition_copier.h"
+#include "common/record/builder.h"
 #include "common/record/control.h"
 
 namespace broker::tier {
@@ -105,7 +106,8 @@ io::Task<CopyResult<>> PartitionCopier::bridge() {
   co_return co_await commit(std::move(next));
 }
 
-// Returns nothing if no transaction ends in the gap between the two.
+// Returns nothing if no transaction ends in the gap between the two. A gap at the log's end gets an
+// empty batch then, without which no consumer would reach that end.
 io::Task<CopyResult<std::optional<RemoteSegment>>> PartitionCopier::put_markers(
     std::shared_ptr<const Manifest> before, LogBase after, std::vector<AbortedTxn> overlapping) {
   const auto snapshot = co_await objects_.producers_at_end(before);
@@ -114,9 +116,9 @@ io::Task<CopyResult<std::optional<RemoteSegment>>> PartitionCopier::put_markers(
   const auto indexes = co_await objects_.get({.key = objects_.keys().indexes(last)});
   if (!indexes && !indexes.error().is_lost_object()) co_return std::unexpected(indexes.error());
   const auto ended = ended_between(snapshot.value_or(base::Bytes()), last.end, after);
-  if (ended.empty()) co_return std::nullopt;
+  if (ended.empty() && after.local_start < partition_->bounds().end) co_return std::nullopt;
 
-  RemoteSegment segment{.start = after.local_start - std::ssize(ended),
+  RemoteSegment segment{.start = after.local_start - std::max<std::int64_t>(1, std::ssize(ended)),
                         .end = after.local_start,
                         .id = next_id(),
                         .max_timestamp = last.max_timestamp,
@@ -129,6 +131,11 @@ io::Task<CopyResult<std::optional<RemoteSegment>>> PartitionCopier::put_markers(
                                      open.producer_id, open.producer_epoch, segment.max_timestamp,
                                      at, after.epochs.epoch_at(at).value_or(base::LeaderEpoch(0))));
     at = at + 1;
+  }
+  if (ended.empty()) {
+    const auto epoch = after.epochs.epoch_at(segment.start).value_or(base::LeaderEpoch(0));
+    markers = base::as_text(record::build_empty_batch(
+        {.base_offset = segment.start, .leader_epoch = epoch}, 0, segment.max_timestamp));
   }
   segment.size = markers.size();
   std::string joined = indexes_of_markers(segment, after, overlapping);
