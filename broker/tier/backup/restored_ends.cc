@@ -6,6 +6,7 @@
 
 #include "broker/membership/loss_reports.h"
 #include "broker/tier/core/keys.h"
+#include "broker/tier/core/manifest.h"
 #include "common/admin/requests.h"
 #include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
@@ -17,6 +18,31 @@ namespace {
 constexpr std::size_t kFoldersListedAtOnce = 32;
 // Further partitions count as empty, so that the report has room. Their groups repeat all records.
 constexpr std::size_t kHeldPartitionsMax = 1000;
+// Only the claims of leaders that wrote nothing come before the newest manifest.
+constexpr std::size_t kNamesBeforeManifestMax = 100;
+
+// Returns whether the newest manifest is missing, or older than the one that the backup knew. The
+// leader reports a damaged one.
+io::Task<Try<bool>> lacks_manifest(BucketCalls* calls, const meta::Bucket* bucket, meta::Loss gap) {
+  const PartitionKeys keys(bucket->prefix, gap.topic, gap.topic_id, gap.partition);
+  const BackupName backup =
+      parse_backup_key(bucket->prefix, bucket->restore_backup).value_or(BackupName());
+  for (const meta::BucketAncestor& ancestor : bucket->ancestors) {
+    const auto listing =
+        co_await calls->list(keys.generation_prefix(ancestor.generation), kNamesBeforeManifestMax);
+    CO_RETURN_IF_ERROR(listing);
+    for (const io::ObjectInfo& object : listing->objects) {
+      const auto key = parse_key(bucket->prefix, object.key);
+      if (!key || key->kind != KeyKind::kManifest) continue;
+      if (object.size > kManifestBytesMax) co_return false;
+      const auto bytes = co_await calls->get(object.key);
+      CO_RETURN_IF_ERROR(bytes);
+      const auto manifest = decode_manifest(*bytes);
+      co_return manifest && manifest->end < gap.end && manifest->cut_ms < backup.time_ms;
+    }
+  }
+  co_return true;
+}
 
 }  // namespace
 
@@ -33,7 +59,7 @@ RestoredEnds::RestoredEnds(BucketCalls& calls, const proto::Backup& backup)
   }
 }
 
-io::Task<Try<void>> RestoredEnds::hold_missing_folders(meta::Bucket bucket) {
+io::Task<Try<void>> RestoredEnds::hold_incomplete_folders(meta::Bucket bucket) {
   if (MUTANT("tier-restore-ignores-missing-folder")) co_return Try<void>();
   const meta::ImagePtr image = calls_.node().image();
   std::vector<meta::Loss> unlisted;
@@ -50,27 +76,26 @@ io::Task<Try<void>> RestoredEnds::hold_missing_folders(meta::Bucket bucket) {
   while (!unlisted.empty()) {
     std::vector<io::Task<void>> tasks;
     for (; !unlisted.empty() && tasks.size() < kFoldersListedAtOnce; unlisted.pop_back())
-      tasks.push_back(look_for_manifest(std::move(unlisted.back())));
+      tasks.push_back(look_for_manifest(&bucket, std::move(unlisted.back())));
     co_await admin::run_all(std::move(tasks));
   }
-  // Their leaders cannot list these folders either, so find() holds them.
+  // Their leaders cannot read these folders either, so find() holds them.
   if (listed_.size() < wanted_count && !co_await patience_.has_ended(bucket)) {
     co_return try_later("The folders of " + std::to_string(wanted_count - listed_.size()) +
-                        " partitions cannot be listed.");
+                        " partitions cannot be read.");
   }
-  CO_RETURN_IF_ERROR(record_losses(calls_.node(), missing_folders_));
+  CO_RETURN_IF_ERROR(record_losses(calls_.node(), incomplete_folders_));
   patience_.on_progress();
   co_return Try<void>();
 }
 
-io::Task<void> RestoredEnds::look_for_manifest(meta::Loss gap) {
-  const PartitionKeys keys(calls_.config().prefix, gap.topic, gap.topic_id, gap.partition);
-  const auto listing = co_await calls_.list(keys.manifests_folder(), 1);
-  if (!listing) co_return;
+io::Task<void> RestoredEnds::look_for_manifest(const meta::Bucket* bucket, meta::Loss gap) {
+  const auto is_lacking = co_await lacks_manifest(&calls_, bucket, gap);
+  if (!is_lacking) co_return;
   patience_.on_progress();
   listed_.emplace(gap.topic_id, gap.partition);
-  if (listing->objects.empty() && missing_folders_.size() < kHeldPartitionsMax)
-    missing_folders_.push_back(std::move(gap));
+  if (*is_lacking && incomplete_folders_.size() < kHeldPartitionsMax)
+    incomplete_folders_.push_back(std::move(gap));
 }
 
 meta::Loss RestoredEnds::gap_of(const std::string& topic, const BackupPartition& where) {

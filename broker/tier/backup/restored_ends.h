@@ -20,12 +20,12 @@ class RestoredEnds {
   // Both outlive it. Repeat each call until it succeeds.
   RestoredEnds(BucketCalls& calls, const proto::Backup& backup);
 
-  // Call this before the topics are created, because a leader takes an empty folder for no records.
-  io::Task<Try<void>> hold_missing_folders(meta::Bucket bucket);
+  // Call this before the topics are created, because only the backup tells what a folder lacks.
+  io::Task<Try<void>> hold_incomplete_folders(meta::Bucket bucket);
   io::Task<Try<RestoredRanges>> find(meta::Bucket bucket);
 
  private:
-  io::Task<void> look_for_manifest(meta::Loss gap);
+  io::Task<void> look_for_manifest(const meta::Bucket* bucket, meta::Loss gap);
   meta::Loss gap_of(const std::string& topic, const BackupPartition& where);
   Try<RestoredRanges> hold(const BackupPartitions& partitions, const meta::Image& image);
 
@@ -35,7 +35,7 @@ class RestoredEnds {
   LeaderOffsets highest_commits_;
   RestorePatience patience_;
   BackupPartitions listed_;
-  std::vector<meta::Loss> missing_folders_;
+  std::vector<meta::Loss> incomplete_folders_;
   RestoredRanges ranges_;  // The leaders have told these.
 };
 

@@ -155,7 +155,7 @@ Try<void> Restorer::check_brokers_have_joined() {
 
 io::Task<Try<void>> Restorer::restore_metadata(meta::Bucket bucket) {
   if (auto joined = check_brokers_have_joined(); !joined) co_return joined;
-  CO_RETURN_IF_ERROR(co_await ends_->hold_missing_folders(bucket));
+  CO_RETURN_IF_ERROR(co_await ends_->hold_incomplete_folders(bucket));
   // The restored configs of the cluster are among the defaults that the topics will have.
   proto::BackupMetadata topics = backup_.metadata();
   proto::BackupMetadata records;
