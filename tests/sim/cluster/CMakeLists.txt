@@ -12,6 +12,7 @@ moldau_library(sim_cluster
     workloads/lost_segments_workload.cc workloads/refused_batch_workload.cc workloads/replaced_coordinator_workload.cc
     workloads/sick_controllers_workload.cc workloads/slow_follower_workload.cc
     workloads/silent_leader_workload.cc workloads/throttle_workload.cc workloads/upgrade_workload.cc
+    tier/record_account.cc
   DEPS sim_node client control)
 moldau_library(sim_registry SOURCES workloads/registry_workload.cc DEPS sim_cluster gateway_schema_store)
 moldau_library(sim_link
@@ -22,12 +23,13 @@ moldau_library(sim_link
 moldau_library(sim_share
   SOURCES share/share_clients.cc share/share_ledger.cc share/share_workload.cc share/txn_writer.cc
   DEPS sim_cluster)
-moldau_library(sim_restore SOURCES restore/generation.cc restore/restore_workload.cc DEPS sim_link)
+moldau_library(sim_restore SOURCES owners/owners_workload.cc owners/tenant.cc
+  restore/generation.cc restore/partial_copy.cc restore/restore_workload.cc undo/undo_workload.cc DEPS sim_link)
 moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share host_allocator
   FIRST sim_world sim_disk ${moldau_data_path} sim_cluster)
 moldau_library(sim_tier
   SOURCES tier/batch_ledger.cc tier/bucket_watch.cc tier/one_bucket_fault.cc tier/roaming_reader.cc
-    tier/tiered_cluster.cc tier/tiered_operations.cc tier/tiered_workload.cc
+    tier/tiered_cluster.cc tier/tiered_failback.cc tier/tiered_operations.cc tier/tiered_workload.cc
   DEPS sim_cluster sim_share)
 moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc DEPS sim_cluster)
 

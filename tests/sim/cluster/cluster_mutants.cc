@@ -12,9 +12,11 @@
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
+#include "tests/sim/cluster/owners/owners_workload.h"
 #include "tests/sim/cluster/restore/restore_workload.h"
 #include "tests/sim/cluster/share/share_workload.h"
 #include "tests/sim/cluster/tier/tiered_workloads.h"
+#include "tests/sim/cluster/undo/undo_workload.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/mutant_child.h"
@@ -160,14 +162,28 @@ constexpr Defect kDefects[] = {
     {"link-trusts-stored-offsets", 2, sim::run_link},
     {"link-ignores-offset-epochs", 9, sim::run_link},
     {"link-rewinds-groups", 11, sim::run_link},
+    // the ownership of the prefix
+    {"tier-writes-without-lease", 2, sim::run_tiered_owners},
+    {"tier-silence-means-stopped", 1, sim::run_tiered_owners},
+    {"tier-watch-only-reads", 9, sim::run_tiered_owners},
+    {"tier-refusal-is-forgotten", 1, sim::run_tiered_owners},
+    {"tier-clone-is-a-member", 2, sim::run_tiered_owners},
+    {"tier-old-session-goes-on", 2, sim::run_tiered_owners},
+    {"tier-way-back-forgets-generation", 1, sim::run_tiered_owners},
     // restores from a bucket
-    {"tier-claim-ignores-rival", 15, sim::run_tiered_restore},
+    {"tier-undo-ignores-late-uploads", 1, sim::run_tiered_undo},
+    {"tier-undo-trusts-half-a-copy", 1, sim::run_tiered_undo},
+    {"tier-claim-ignores-rival", 3, sim::run_tiered_restore},
     {"tier-old-owner-goes-on", 1, sim::run_tiered_restore},
     {"tier-restore-ignores-lease", 1, sim::run_tiered_restore},
-    {"tier-backup-forgets-unread-groups", 4, sim::run_tiered_restore},
+    {"tier-backup-forgets-unread-groups", 12, sim::run_tiered_restore},
     {"tier-restore-serves-early", 1, sim::run_tiered_restore},
-    {"tier-restore-keeps-offsets-beyond-end", 1, sim::run_tiered_restore},
+    {"tier-restore-keeps-offsets-beyond-end", 7, sim::run_tiered_restore},
     {"tier-restored-topic-is-not-marked", 1, sim::run_tiered_restore},
+    {"tier-restore-takes-new-defaults", 3, sim::run_tiered_restore},
+    {"tier-restore-keeps-newest-offsets", 1, sim::run_tiered_restore},
+    {"tier-restore-ignores-missing-folder", 21, sim::run_tiered_restore},
+    {"tier-restore-reports-only-counted-records", 9, sim::run_tiered_restore},
     // share groups
     {"share-acknowledges-before-write", 1, sim::run_share},
     {"share-delivers-before-write", 1, sim::run_share},
@@ -185,6 +201,10 @@ constexpr Defect kDefects[] = {
     {"tier-keeps-dead-branch", 1, sim::run_tiered_operations},
     {"tier-epoch-not-raised", 12, sim::run_tiered_operations},
     {"tier-cleanup-trusts-old-metadata", 4, sim::run_tiered_operations},
+    {"tier-drops-without-a-loss", 7, sim::run_tiered_operations},
+    {"tier-drops-while-the-bucket-works", 8, sim::run_tiered_operations},
+    {"tier-trusts-a-restarted-log", 9, sim::run_tiered_operations},
+    {"tier-failback-starts-over", 1, sim::run_tiered_failback},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
     {"tier-recovery-drops-remote-epochs", 23, sim::run_tiered},
     // throttles

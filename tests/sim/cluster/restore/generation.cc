@@ -7,9 +7,12 @@
 #include "broker/partition/tier_state.h"
 #include "broker/tier/tiering.h"
 #include "common/admin/requests.h"
+#include "common/base/crc32c.h"
 #include "common/client/fetcher.h"
 #include "common/client/group_offsets.h"
 #include "common/client/offsets.h"
+#include "common/client/producer/buffered_producer.h"
+#include "tests/sim/cluster/tier/record_account.h"
 #include "tests/sim/sim_clock.h"
 
 namespace sim {
@@ -18,6 +21,18 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr const char* kRestoredGroup = "readers";
+// The group writes its output here. It reaches the bucket later than its input.
+constexpr const char* kResults = "results";
+
+// The result of the input from `start` to `end` is one record with these two numbers.
+io::Task<bool> write_result(client::Client* kafka, std::int64_t start, std::int64_t end,
+                            base::WallMs now) {
+  const auto topic = co_await kafka->topic(kResults);
+  if (!topic) co_return false;
+  client::BufferedProducer producer(*kafka, *topic, {}, [](const client::Delivery&) {});
+  client::OutgoingRecord result{.key = std::to_string(start), .value = std::to_string(end)};
+  co_return producer.add(std::move(result), now, 0) && co_await producer.flush();
+}
 
 }  // namespace
 
@@ -40,6 +55,9 @@ bool Generation::create_topics() {
                                            {{"remote.storage.enable", "true"},
                                             {"local.retention.ms", "1000"},
                                             {"moldau.remote.upload.max.ms", "600"}}) &&
+                         site.create_topic(kResults, 1, 3,
+                                           {{"remote.storage.enable", "true"},
+                                            {"moldau.remote.upload.max.ms", "2000"}}) &&
                          site.create_topic(kKeyed, 1, 3, {{"cleanup.policy", "compact"}});
     return is_done ? "" : "every attempt has failed";
   });
@@ -48,7 +66,7 @@ bool Generation::create_topics() {
       site, nullptr, LinkProducer::Options{.topics = {kOrders}, .transactional_id = "payments"}));
   keyed_producer_ = std::make_unique<LinkProducer>(
       site, nullptr, LinkProducer::Options{.topics = {kKeyed}, .pause_max = milliseconds(200)});
-  io::spawn(keep_committing(&site.new_client("committer")));
+  io::spawn(run_pipeline(&site.new_client("committer")));
   return has_topics;
 }
 
@@ -62,13 +80,15 @@ io::Task<void> Generation::read_first_offset(client::Client* kafka) {
 }
 
 // The group has read all that is acknowledged in partition 0, which is more than the bucket has.
-io::Task<void> Generation::keep_committing(client::Client* kafka) {
+io::Task<void> Generation::run_pipeline(client::Client* kafka) {
   while (co_await kafka->pause(milliseconds(150))) {
     std::int64_t offset = progress_.back().committed;
     for (const auto& each : producers_.front()->acknowledged()) {
       if (each.partition.second == 0) offset = std::max(offset, each.record.offset + 1);
     }
     if (offset < 0) continue;
+    const std::int64_t start = std::max<std::int64_t>(progress_.back().committed, 0);
+    if (!co_await write_result(kafka, start, offset, SimClock(site.world).wall_ms())) continue;
     offered_offsets_.insert(offset);
     const client::Positions positions{{{kOrders, 0}, offset}};
     const auto good = co_await client::try_commit(*kafka, {.group = kRestoredGroup}, positions,
@@ -131,6 +151,7 @@ bool Generation::await(const std::string& otherwise,
     if (world.now() > until)
       site.cluster.facts.no_progress(site.name + ": " + otherwise + ": " + last);
     world.run_for(milliseconds(100));
+    if (expected_.copy != nullptr) expected_.copy->attend(site);
   }
   return !world.failed();
 }
@@ -149,7 +170,9 @@ io::Task<client::Try<void>> Generation::read_topic(std::string topic,
   if (stable->front() < end->front())
     co_return std::unexpected(client::Error{.what = "a transaction is still open"});
   client::Fetcher fetcher(reader_, {.read_committed = false, .bytes_max = 32'768},
-                          [this](const std::string& why) { wrong(why); });
+                          [this](const std::string& why) {
+                            if (!expected_.gives_up()) wrong(why);
+                          });
   if (end->front() > 0) fetcher.assign(*info, partition, {.end = end->front()});
   while (!fetcher.finished()) {
     if (const auto waited = co_await fetcher.wait(milliseconds(500)); !waited) co_return waited;
@@ -190,25 +213,27 @@ Generation::Records Generation::known_records() const {
   return known;
 }
 
-void Generation::check_restored(const Generation& source, const Moment& moment, bool is_cut,
+void Generation::check_restored(const Generation& source, const Expected& expected,
                                 const Generation& first) {
+  expected_ = expected;
+  const Moment& moment = expected.moment;
   const bool is_served = await("clients are not served", [this] {
     const bool has_written = std::ranges::all_of(
         producers_, [](const auto& producer) { return producer->batch_count() > 3; });
     return !first_offset_ ? "the group is not answered" : has_written ? "" : "producers are stuck";
   });
   if (!is_served) return;
-  for (std::int32_t index = 0; index < kRestoredPartitions; ++index)
-    check_partition(index, source, moment, is_cut);
+  for (std::int32_t index = 0; index < kRestoredPartitions; ++index) check_partition(index, source);
+  if (expected.rewinds) check_results();
   check_keyed(*first.keyed_producer_, moment.keyed_count);
   progress_.front() = {.committed = first_offset_.value_or(-1), .keyed_count = moment.keyed_count};
   offered_offsets_.insert(progress_.front().committed);
-  io::spawn(keep_committing(&site.new_client("committer")));
+  io::spawn(run_pipeline(&site.new_client("committer")));
 }
 
 // The partition has a prefix of the source's records, and then this generation's.
-void Generation::check_partition(std::int32_t partition, const Generation& source,
-                                 const Moment& moment, bool is_cut) {
+void Generation::check_partition(std::int32_t partition, const Generation& source) {
+  const Moment& moment = expected_.moment;
   const Records own = known_records();
   const std::vector<KnownRecord> records = read(kOrders, partition);
   if (site.world.failed()) return;
@@ -227,7 +252,7 @@ void Generation::check_partition(std::int32_t partition, const Generation& sourc
     }
   }
   const auto index = static_cast<std::size_t>(partition);
-  if (is_cut && restored_end > moment.end[index])
+  if (expected_.is_cut && restored_end > moment.end[index])
     return wrong(name + " has records from after the time of the restore");
   const auto check_has = [&](const Records& wanted, std::int64_t end) {
     for (const auto& [place, value] : wanted) {
@@ -237,21 +262,59 @@ void Generation::check_partition(std::int32_t partition, const Generation& sourc
       return wrong(name + " lacks " + value + " at offset " + std::to_string(place.second));
     }
   };
-  check_has(source.known_records(), std::max(restored_end, moment.copied[index]));
+  check_account(partition, source);
+  if (partition != 0 || !expected_.gives_up())
+    check_has(source.known_records(), std::max(restored_end, moment.copied[index]));
   check_has(own, INT64_MAX);
-  if (partition == 0) check_offset(source, moment, restored_end, first_new.value_or(INT64_MAX));
+  if (partition == 0) check_offset(source, restored_end, first_new.value_or(INT64_MAX));
+}
+
+// No retention of the user has expired anything, so a loss must name whatever is not readable.
+void Generation::check_account(std::int32_t partition, const Generation& source) {
+  const auto values_of = [partition](const Records& records) {
+    RecordAccount::Values values;
+    for (const auto& [place, value] : records) {
+      if (place.first == partition) values[place.second] = base::crc32c(base::as_bytes(value));
+    }
+    return values;
+  };
+  const RecordAccount account{.topic = kOrders,
+                              .partition = partition,
+                              .acknowledged = values_of(source.known_records()),
+                              .readable = values_of(restored_records_)};
+  if (const auto why = find_silent_loss(account, site.image())) wrong(*why);
+}
+
+// The pipeline has not continued yet, and all input below its offset must have a restored result.
+void Generation::check_results() {
+  std::int64_t done = 0;
+  for (const KnownRecord& result : read(kResults, 0)) {
+    if (std::stoll(result.key) <= done)
+      done = std::max<std::int64_t>(done, std::stoll(result.value.value_or("0")));
+  }
+  if (first_offset_ > done && !site.world.failed()) {
+    wrong("the pipeline skips the input from " + std::to_string(done) + " to " +
+          std::to_string(first_offset_.value_or(0)));
+  }
 }
 
 // Transaction markers may lie between `restored_end` and `first_new_offset`.
-void Generation::check_offset(const Generation& source, const Moment& moment,
-                              std::int64_t restored_end, std::int64_t first_new_offset) {
+void Generation::check_offset(const Generation& source, std::int64_t restored_end,
+                              std::int64_t first_new_offset) {
   const std::int64_t offset = first_offset_.value_or(-1);
   const std::string what = "the group's offset " + std::to_string(offset);
+  const std::int64_t committed = expected_.moment.committed;
+  // Of a partition with missing objects, the backup knows only that some records were copied.
+  const bool is_whole = expected_.copy == nullptr;
+  const std::int64_t offset_min = std::min(committed, expected_.rewinds ? 0
+                                                      : is_whole        ? restored_end
+                                                                        : 1);
   if (offset > first_new_offset) {
     wrong(what + " skips the new record at " + std::to_string(first_new_offset));
-  } else if (offset < std::min(moment.committed, restored_end)) {
-    wrong(what + " is older than the backup's " + std::to_string(moment.committed));
-  } else if (offset >= 0 && offset < restored_end && !source.offered_offsets_.contains(offset)) {
+  } else if (offset < offset_min) {
+    wrong(what + " is older than the backup's " + std::to_string(committed));
+  } else if (is_whole && offset > 0 && offset < restored_end &&
+             !source.offered_offsets_.contains(offset)) {
     wrong(what + " was never committed");
   }
 }

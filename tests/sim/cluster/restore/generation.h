@@ -14,6 +14,7 @@
 #include "broker/tier/backup/backups.h"
 #include "tests/sim/cluster/link/link_producer.h"
 #include "tests/sim/cluster/link/site.h"
+#include "tests/sim/cluster/restore/partial_copy.h"
 
 namespace sim {
 
@@ -38,10 +39,17 @@ class Generation {
 
   // The first generation calls this, and the others check_restored().
   bool create_topics();
+  struct Expected {
+    Moment moment;
+    bool is_cut = false;          // The restore goes to the moment's time.
+    bool rewinds = true;          // It is moldau.s3.restore.rewind.
+    PartialCopy* copy = nullptr;  // It is null if the bucket is whole.
+
+    bool gives_up() const { return copy != nullptr && copy->gives_up(); }
+  };
   // Runs the world until everything is read, and fails the run if anything is wrong. `first` is the
   // first generation.
-  void check_restored(const Generation& source, const Moment& moment, bool is_cut,
-                      const Generation& first);
+  void check_restored(const Generation& source, const Expected& expected, const Generation& first);
 
   Moment moment();
   bool is_restored();
@@ -63,19 +71,21 @@ class Generation {
   };
 
   io::Task<void> read_first_offset(client::Client* kafka);
-  io::Task<void> keep_committing(client::Client* kafka);
+  io::Task<void> run_pipeline(client::Client* kafka);
   io::Task<client::Try<void>> read_topic(std::string topic, std::vector<KnownRecord>* records,
                                          std::int32_t partition);
   std::vector<KnownRecord> read(const std::string& topic, std::int32_t partition);
   Records known_records() const;
-  void check_partition(std::int32_t partition, const Generation& source, const Moment& moment,
-                       bool is_cut);
-  void check_offset(const Generation& source, const Moment& moment, std::int64_t restored_end,
+  void check_partition(std::int32_t partition, const Generation& source);
+  void check_account(std::int32_t partition, const Generation& source);
+  void check_offset(const Generation& source, std::int64_t restored_end,
                     std::int64_t first_new_offset);
+  void check_results();
   void check_keyed(const LinkProducer& producer, std::size_t count);
   void wrong(const std::string& why) { site.cluster.facts.wrong(site.name + ": " + why); }
 
   client::Client& reader_;
+  Expected expected_;
   std::vector<std::unique_ptr<LinkProducer>> producers_;
   std::unique_ptr<LinkProducer> keyed_producer_;
   Records restored_records_;

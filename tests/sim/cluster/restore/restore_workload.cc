@@ -42,7 +42,7 @@ class RestoreRun {
     work(first);
     const bool is_to_time = random_.chance(1, 3);
     Generation* second = replace(first, first, is_to_time ? &moments.front() : nullptr);
-    if (second == nullptr || random_.chance(1, 2)) return;
+    if (second == nullptr || copy_ != nullptr || random_.chance(1, 2)) return;
     work(*second);
     // The second restore either corrects the time of the first, or builds on it.
     if (random_.chance(1, 2)) {
@@ -73,6 +73,7 @@ class RestoreRun {
     settings["moldau.s3.backup.interval.ms"].value = "400";
     settings["moldau.s3.backup.topics"].value = kKeyed;
     settings["group.initial.rebalance.delay.ms"].value = "0";
+    settings["moldau.s3.restore.rewind"].value = rewinds_ ? "true" : "false";
     const std::string name = "c" + std::to_string(generations_.size() + 1);
     return *generations_.emplace_back(
         std::make_unique<Generation>(facts_, bucket_, name, brokers, settings));
@@ -82,6 +83,13 @@ class RestoreRun {
     return generation.await("nothing reaches the bucket", [&] {
       const Generation::Moment now = generation.moment();
       return now.committed < 0 ? "no backup has the group" : now.copied[0] > 0 ? "" : "no segment";
+    });
+  }
+
+  static void await_backup(Generation& generation) {
+    const std::int64_t end = generation.moment().end[0];
+    generation.await("no further backup is made", [&] {
+      return generation.moment().committed > end ? "" : "the last one has an old offset";
     });
   }
 
@@ -121,13 +129,26 @@ class RestoreRun {
         cut != nullptr ? text::format_when(cut->time_ms) : "latest";
     const bool stays = random_.chance(1, 3);
     if (stays && random_.chance(1, 2)) expect_refusal(owner, settings);
+    // These defaults would expire all that is restored.
+    if (random_.chance(1, 2))
+      settings[random_.chance(1, 2) ? "log.retention.ms" : "log.retention.bytes"].value = "1";
+    const bool is_partial =
+        !stays && cut == nullptr && &owner == generations_.front().get() && random_.chance(1, 2);
+    if (is_partial) await_backup(owner);
     if (!stays && random_.chance(1, 3)) lose_coordinator_first(owner);
     const Generation::Moment moment = cut != nullptr ? *cut : source.moment();
     if (!stays) owner.lose();
+    if (is_partial) {
+      world_.run_for(2 * bucket_.faults.late_max);  // The copy is made after the last write.
+      copy_ = std::make_unique<PartialCopy>(bucket_, owner.site.image(), random_);
+    }
     settings["moldau.s3.restore.force"].value = stays ? "true" : "false";
     Generation* next = !stays && random_.chance(1, 3) ? &compete(settings) : &restore(settings);
     if (world_.failed()) return nullptr;
-    next->check_restored(source, moment, cut != nullptr, *generations_.front());
+    next->check_restored(
+        source,
+        {.moment = moment, .is_cut = cut != nullptr, .rewinds = rewinds_, .copy = copy_.get()},
+        *generations_.front());
     if (stays) {
       owner.await("the old cluster does not notice its successor", [&] {
         return owner.site.image().bucket()->superseded ? "" : "its metadata does not say so";
@@ -162,12 +183,14 @@ class RestoreRun {
       facts_.wrong("a refused restore has taken the prefix");
   }
 
-  // A broker's process would end, and be started again.
-  static void restart_refused_brokers(Generation& generation) {
+  // Late heartbeats of the lost cluster can cause a refusal, which lasts until the operator forces
+  // it.
+  static void force_refused_brokers(Generation& generation) {
     for (const auto& broker : generation.site.cluster.brokers) {
       const auto status = Generation::status_of(*broker);
       if (!status || !status->is_refused) continue;
       broker->crash(false);
+      broker->given["moldau.s3.restore.force"].value = "true";
       broker->start();
     }
   }
@@ -199,8 +222,11 @@ class RestoreRun {
         broker.start();
       }
     }
+    // Without force, the bucket must work for a whole timeout.
+    const base::Instant calm_at = world_.now() + std::chrono::seconds(20);
     next.await("the restore does not finish", [&] {
-      restart_refused_brokers(next);
+      if (world_.now() > calm_at) bucket_.faults = {};
+      force_refused_brokers(next);
       return next.is_restored() ? "" : progress_of(next);
     });
     bucket_.faults = {};
@@ -219,10 +245,7 @@ class RestoreRun {
       if (one.is_restored() && other.is_restored()) facts_.wrong("two restores have both won");
       if (!one.is_restored() && !other.is_restored()) {
         // A late heartbeat of the lost cluster may have made both of them give up.
-        if (is_refused(one) && is_refused(other)) {
-          restart_refused_brokers(one);
-          restart_refused_brokers(other);
-        }
+        if (is_refused(one) && is_refused(other)) force_refused_brokers(one);
         return progress_of(one) + " " + progress_of(other);
       }
       return is_refused(one.is_restored() ? other : one) ? "" : "the loser goes on";
@@ -247,6 +270,8 @@ class RestoreRun {
   base::Random random_;
   Facts facts_;
   SimBucket bucket_;
+  const bool rewinds_ = random_.chance(2, 3);
+  std::unique_ptr<PartialCopy> copy_;
   std::vector<std::string> writers_;
   // The world's checks refer to every cluster, so lost ones stay too.
   std::vector<std::unique_ptr<Generation>> generations_;

@@ -7,7 +7,8 @@ namespace sim {
 
 // A cluster with a tiered topic, a group and a compacted topic is restored once or twice, to the
 // latest state or to a time, while the bucket and the new cluster's processes fail. The old cluster
-// is lost or still runs, and two restores may compete. See docs/internals/backup.md.
+// is lost or still runs, and two restores may compete. The new brokers may have other defaults, or
+// only a part of the bucket. See docs/internals/backup.md.
 void run_tiered_restore(World& world);
 
 }  // namespace sim
