@@ -171,11 +171,31 @@ def clone_starts_first(sites: TieredSites) -> None:
     clone.start()
     sites.commands(clone.bootstrap).run("produce", "orders", lines=lines(100, 110))
     fill(sites, clone, 20, 30)
+    clone.stop()
     production.start()
     follow_advice(sites, production, "bucket-clone", "moldau.s3.take.over.generation")
     fill(sites, production, 10, 20)
     check_records(sites, production, lines(0, 20))
+    clone.start()
     await_finding(sites, clone, "bucket-not-owned", "taken over")
+
+
+def records_of_another_copy_are_reported(sites: TieredSites) -> None:
+    """The second copy could be a snapshot of the first, or its original on another machine."""
+    minio = sites.start_minio()
+    production = start_production(sites, minio)
+    production.stop()
+    first, second = clone_of(sites, minio, production), clone_of(sites, minio, production)
+    first.start()
+    fill(sites, first, 10, 20)
+    await_healthy(sites, first)
+    first.stop()
+    second.start()
+    await_finding(sites, second, "records-lost")
+    loss, = reported(sites.commands(second.bootstrap))
+    check("Another copy" in loss["message"], str(loss))
+    fill(sites, second, 20, 30)
+    check_records(sites, second, lines(0, 30))
 
 
 def restart_in_place_does_not_wait(sites: TieredSites) -> None:
@@ -250,6 +270,7 @@ def run_ownership(suite: Suite, sites: TieredSites) -> None:
         "a clone of a running node only reads, and moves": functools.partial(clone_only_reads, False),
         "a clone of a stopped node only reads, and moves": functools.partial(clone_only_reads, True),
         "a clone starts while the original is stopped": clone_starts_first,
+        "the records of another copy are reported": records_of_another_copy_are_reported,
         "a restart in place does not wait": restart_in_place_does_not_wait,
         "a cluster moves to another bucket": cluster_moves_to_another_bucket}
     for name, test in tests.items():

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "broker/membership/loss_reports.h"
 #include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
+#include "common/text/when.h"
 
 namespace broker::tier {
 
@@ -48,15 +50,19 @@ io::Task<Try<PrefixSession::Joining>> PrefixSession::join(meta::Bucket bucket, O
   if (has_begun || is_in_place) {
     if (!is_in_place) good = co_await watch_.outwait(owner);
     // The object's time then separates the uploads of the former session from this one's.
-    if (!is_in_place && good) good = co_await begin(bucket, newest);
+    if (!is_in_place && good) good = co_await begin(bucket, newest, *heartbeat);
     if (good) good = co_await admit_others(std::move(bucket));
     CO_RETURN_IF_ERROR(good);
     co_return Joining::kWaiting;
   }
+  const auto is_displaced = co_await was_displaced(bucket, owners);
+  CO_RETURN_IF_ERROR(is_displaced);
+  if (*is_displaced) co_return Joining::kClone;
   if (std::exchange(newest_seen_, newest) != newest) watch_.interrupt();
   const auto has_stopped = co_await watch_.has_stopped(owner);
   CO_RETURN_IF_ERROR(has_stopped);
-  if (*has_stopped) good = co_await begin(std::move(bucket), newest);
+  if (*has_stopped && (newest <= bucket.session || report_unknown_session(owners.sessions[newest])))
+    good = co_await begin(std::move(bucket), newest, *heartbeat);
   CO_RETURN_IF_ERROR(good);
   if (*has_stopped || !asked_ms_ || watch_.renewal_count() < 2) co_return Joining::kWaiting;
   // This cluster's controllers have had a request all the time. The margin is for unequal clocks.
@@ -66,8 +72,32 @@ io::Task<Try<PrefixSession::Joining>> PrefixSession::join(meta::Bucket bucket, O
   co_return has_other_controllers ? Joining::kClone : Joining::kContested;
 }
 
+// A session's object has the heartbeat that it has replaced. If that came from this very directory,
+// these volumes are no snapshot of the cluster that went on.
+io::Task<Try<bool>> PrefixSession::was_displaced(meta::Bucket bucket, Owners owners) {
+  const auto later = owners.sessions.upper_bound(bucket.session);
+  if (later == owners.sessions.end() || place_.empty()) co_return false;
+  const auto bytes =
+      co_await calls_.get(session_key(bucket.prefix, {bucket.owner_id, later->first}));
+  CO_RETURN_IF_ERROR(bytes);
+  const auto replaced = decode_heartbeat(*bytes);
+  co_return replaced && replaced->place == place_;
+}
+
+// Returns whether the metadata has the report.
+bool PrefixSession::report_unknown_session(base::WallMs began_ms) {
+  return calls_.node().loss_reports->record(
+      {.kind = meta::LossKind::kApplication,
+       .message =
+           "Another copy of this cluster's volumes has written to the bucket, last starting at " +
+           text::format_when(began_ms) +
+           ", and tiered topics continue behind its records. That is expected after a return to "
+           "snapshots. If it was a clone, use `moldau topic restore` with a time before it ran."});
+}
+
 // The record changes first, so a higher session in the bucket is always another cluster's.
-io::Task<Try<void>> PrefixSession::begin(meta::Bucket bucket, base::Uuid newest) {
+io::Task<Try<void>> PrefixSession::begin(meta::Bucket bucket, base::Uuid newest,
+                                         Heartbeat replaced) {
   meta::Bucket next = bucket;
   if (bucket.session.low != bucket.join_request.low || bucket.session < newest)
     next.session = {std::max(bucket.session.high, newest.high) + 1, bucket.join_request.low};
@@ -75,7 +105,8 @@ io::Task<Try<void>> PrefixSession::begin(meta::Bucket bucket, base::Uuid newest)
   if (next != bucket) *request.mutable_next() = meta::record_of(next);
   const auto recorded = co_await calls_.alter(std::move(bucket), std::move(request));
   CO_RETURN_IF_ERROR(recorded);
-  co_return co_await calls_.put(session_key(next.prefix, {next.owner_id, next.session}), "");
+  co_return co_await calls_.put(session_key(next.prefix, {next.owner_id, next.session}),
+                                encode_heartbeat(replaced));
 }
 
 io::Task<Try<void>> PrefixSession::admit_others(meta::Bucket bucket) {

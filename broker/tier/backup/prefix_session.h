@@ -18,7 +18,7 @@ class PrefixSession {
   enum class Joining : std::uint8_t {
     kWaiting,
     kContested,  // The heartbeat is renewed, perhaps by a broker that is cut off from this cluster.
-    kClone,      // It is renewed by a cluster with other controllers.
+    kClone,      // A cluster with other controllers renews it, or has displaced this one.
   };
 
   explicit PrefixSession(BucketCalls& calls) : calls_(calls), watch_(calls) {}
@@ -45,7 +45,9 @@ class PrefixSession {
   base::Uuid vacant_session(const meta::Bucket& bucket);
 
  private:
-  io::Task<Try<void>> begin(meta::Bucket bucket, base::Uuid newest);
+  io::Task<Try<void>> begin(meta::Bucket bucket, base::Uuid newest, Heartbeat replaced);
+  io::Task<Try<bool>> was_displaced(meta::Bucket bucket, Owners owners);
+  bool report_unknown_session(base::WallMs began_ms);
 
   BucketCalls& calls_;
   PrefixWatch watch_;

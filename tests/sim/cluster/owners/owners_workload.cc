@@ -165,8 +165,10 @@ class OwnersRun {
     clone.begin_producing();
     clone.await_uploads();
     bucket_.faults = {};
+    if (random_.chance(1, 2)) clone.kill();
     original_.start();
     await_clone(original_);
+    clone.start();
     take_back_from(clone);
   }
 
