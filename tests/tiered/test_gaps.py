@@ -1,0 +1,173 @@
+"""Gives clusters a bucket that lacks manifests or segments. Nothing may be skipped unless a person gives it up."""
+
+import functools
+import json
+from typing import Any
+
+from harness import link
+from harness.checks import check, equal
+from harness.cluster import Commands
+from harness.minio import Minio, TieredSites
+from harness.node import Moldau
+from harness.suite import Suite
+from harness.wait import until, until_equal
+from tiered.backups import await_backup, consume, lines, lose, new_node, output
+from tiered.prefixes import copy_prefix, fill, keys_of, problems
+from tiered.raw_topic import NOT_READY, RawTopic
+
+RETRIES = {"remote.log.manager.task.retry.backoff.ms": "50", "remote.log.manager.task.retry.backoff.max.ms": "200"}
+SWEEPS = {"moldau.s3.orphan.interval.ms": "200", "moldau.s3.orphan.grace.ms": "1", "moldau.s3.delete.grace.ms": "0",
+          "moldau.s3.cleanup.interval.ms": "200", "moldau.s3.deleted.retention.ms": "0"}
+KAFKA_STORAGE_ERROR, OFFSET_NOT_AVAILABLE = 56, 78
+
+
+def start(sites: TieredSites, minio: Minio, *flags: str) -> tuple[Moldau, Commands]:
+    node = new_node(sites, minio, *flags, settings=RETRIES)
+    node.start()
+    return node, sites.commands(node.bootstrap)
+
+
+def gaps(commands: Commands) -> list[Any]:
+    return [each for each in json.loads(output(commands, "loss", "list", "--json"))["losses"] if each["kind"] == "gap"]
+
+
+def expect_gap(node: Moldau, commands: Commands, offset: int) -> Any:
+    """Returns the gap at this offset, once it is a health finding. Consumers must wait there."""
+    topic = RawTopic(node, "orders")
+
+    def fetch_nothing() -> None:
+        answer = topic.fetch(offset)
+        waits = (answer["HighWatermark"] > offset if answer["ErrorCode"] == 0
+                 else answer["ErrorCode"] in {*NOT_READY, KAFKA_STORAGE_ERROR, OFFSET_NOT_AVAILABLE})
+        check(waits and not answer["Records"], f"a consumer should wait at offset {offset}: {answer}")
+
+    def reported() -> list[Any]:
+        fetch_nothing()
+        return [gap for gap in gaps(commands) if gap["start_offset"] <= offset]
+
+    gap = until("the gap is reported", link.TIMEOUT, reported)[0]
+    equal((gap["topic"], gap["partition"]), ("orders", 0), "the partition of the gap")
+    until("health shows the gap", link.TIMEOUT,
+          lambda: "records-lost" in commands.run("cluster", "health", "--json", code=None))
+    fetch_nothing()
+    return gap
+
+
+def expect_records(sites: TieredSites, node: Moldau, minio: Minio, records: str, end: int) -> None:
+    """The gap closes, copying continues at `end`, and the prefix is intact afterwards."""
+    commands = sites.commands(node.bootstrap)
+    until_equal("the open gaps", link.TIMEOUT, lambda: gaps(commands), [])
+    equal(consume(commands, "orders"), records, "the records")
+    fill(sites, node, end, end + 10)
+    equal(consume(commands, "orders"), records + lines(end, end + 10), "the records after another upload")
+    equal(problems(sites, minio, "--read-all"), [], "the problems of the prefix")
+
+
+def give_up(commands: Commands, gap: Any) -> None:
+    commands.run("loss", "acknowledge", str(gap["id"]), code=1)
+    equal(gaps(commands), [gap], "the gaps after a plain acknowledgement")
+    commands.run("loss", "acknowledge", str(gap["id"]), "--give-up")
+
+
+def restore_without_manifest(fault: str, behind: int, sites: TieredSites) -> None:
+    minio, copy = sites.start_minio(), sites.start_minio()
+    old, before = start(sites, minio)
+    fill(sites, old, 0, 30)
+    before.run("group", "seek", "billing", "--topic", "orders", "--to", "25", "--execute")
+    await_backup(old)
+    manifests = keys_of(minio, ".manifest")
+    lacking = manifests[:behind] if behind else manifests
+    copy_prefix(minio, copy, lambda key: key in lacking)
+    if fault == "damaged":
+        copy.put(manifests[0], minio.get(manifests[0])[:-1])
+    lose(old)
+    equal(problems(sites, copy), [f"{fault}-manifest"], "the problems of the copy")
+
+    new, after = start(sites, copy, "--restore")
+    expect_gap(new, after, 30 - 10 * behind if behind else 0)
+    equal(problems(sites, copy, "--rebuild"), [], "the problems after the rebuild")
+    expect_records(sites, new, copy, lines(0, 30), 30)
+    equal(output(after, "consume", "orders", "-g", "billing", "-e"), lines(25, 40), "what the group reads")
+
+
+def await_sweep(minio: Minio, commands: Commands) -> None:
+    """Waits until the sweep has twice deleted an orphan of another topic, and so has visited `orders` in between."""
+    commands.run("topic", "create", "witness", "-c", "remote.storage.enable=true")
+    commands.run("produce", "witness", lines="x\n")
+    log = until("the witness is copied", link.TIMEOUT,
+                lambda: [key for key in minio.objects("prod/witness-") if key.endswith(".log")])[0]
+    orphan = log[:-7] + ("A" if log[-7] != "A" else "B") + log[-6:]
+    for _ in range(2):
+        minio.put(orphan, b"x")
+        until_equal("the orphan", link.TIMEOUT, lambda: minio.objects(orphan), {})
+
+
+def bucket_is_moved(remedy: str, sites: TieredSites) -> None:
+    minio, moved = sites.start_minio(), sites.start_minio()
+    node, commands = start(sites, minio)
+    fill(sites, node, 0, 20)
+    copy_prefix(minio, moved)
+    fill(sites, node, 20, 40)
+    node.stop()
+    node.settings.update({**moved.settings("prod"), **SWEEPS})
+    node.start()
+    commands.run("produce", "orders", lines=lines(40, 50))
+    gap = expect_gap(node, commands, 20)
+    equal((gap["start_offset"], gap["end_offset"]), (20, 40), "the offsets of the gap")
+    if remedy == "given up":
+        give_up(commands, gap)
+        expect_records(sites, node, moved, lines(0, 20) + lines(40, 50), 50)
+        return
+    copy_prefix(minio, moved, lambda key: "/manifests/" in key)
+    await_sweep(moved, commands)
+    equal(keys_of(moved, ".log"), keys_of(minio, ".log"), "the segments after a sweep")
+    expect_gap(node, commands, 20)
+    if remedy == "rebuilt":
+        equal(problems(sites, moved, "--rebuild"), [], "the problems after the rebuild")
+    else:
+        copy_prefix(minio, moved)
+    expect_records(sites, node, moved, lines(0, 50), 50)
+    until("the finding ends", link.TIMEOUT,
+          lambda: "records-lost" not in commands.run("cluster", "health", "--json", code=None))
+
+
+def segment_is_missing(lost: int, with_manifests: bool, remedy: str, sites: TieredSites) -> None:
+    minio = sites.start_minio()
+    node, commands = start(sites, minio)
+    fill(sites, node, 0, 30)
+    key = keys_of(minio, ".log")[lost // 10]
+    body = minio.get(key)
+    minio.delete(key)
+    equal(problems(sites, minio, "--rebuild"), ["missing-object"], "the problems")
+    if with_manifests:
+        lose(node)
+        for manifest in keys_of(minio, ".manifest"):
+            minio.delete(manifest)
+        equal(problems(sites, minio, "--rebuild"), ["missing-manifest", "hole"], "the problems of a refused rebuild")
+        equal(problems(sites, minio, "--rebuild", "--with-holes"), ["hole"], "the problems after the rebuild")
+        node, commands = start(sites, minio, "--restore")
+    gap = expect_gap(node, commands, lost)
+    equal((gap["start_offset"], gap["end_offset"]), (lost, lost + 10), "the offsets of the gap")
+    if remedy == "given up":
+        give_up(commands, gap)
+        expect_records(sites, node, minio, lines(0, lost) + lines(lost + 10, 30), 30)
+        return
+    minio.put(key, body)
+    if with_manifests:
+        equal(problems(sites, minio, "--rebuild"), [], "the problems after the second rebuild")
+    expect_records(sites, node, minio, lines(0, 30), 30)
+
+
+def run_gaps(suite: Suite, sites: TieredSites) -> None:
+    for fault, behind in (("missing", 0), ("damaged", 0), ("outdated", 1), ("outdated", 2)):
+        sites.run(suite, f"gaps: a restored copy's manifest is {fault}" + (f" by {behind}" if behind else ""),
+                  functools.partial(restore_without_manifest, fault, behind), long=fault != "missing")
+    for remedy in ("late", "rebuilt", "given up"):
+        sites.run(suite, f"gaps: the remainder of a moved bucket is {remedy}",
+                  functools.partial(bucket_is_moved, remedy), long=True)
+    for remedy in ("put back", "given up"):
+        sites.run(suite, f"gaps: a missing segment is {remedy}",
+                  functools.partial(segment_is_missing, 10, False, remedy), long=True)
+        for lost in (0, 10, 20):
+            sites.run(suite, f"gaps: a rebuilt manifest's hole at {lost} is {remedy}",
+                      functools.partial(segment_is_missing, lost, True, remedy), long=True)
