@@ -24,7 +24,7 @@
 #include "common/base/time.h"
 #include "common/base/uuid.h"
 #include "common/io/disk.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker {
 

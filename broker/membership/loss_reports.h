@@ -1,7 +1,7 @@
-// Tells the controller of records that this broker gives up or cannot find (common/meta/loss.h).
-// Whoever gives up records calls record() first, and goes on only once that returns true, so no
-// crash can hide a loss. Broker owns it, and any thread may call it unless a function says
-// otherwise.
+// Tells the controller of records that this broker gives up or cannot find
+// (common/meta/tier/loss.h). Whoever gives up records calls record() first, and goes on only once
+// that returns true, so no crash can hide a loss. Broker owns it, and any thread may call it unless
+// a function says otherwise.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 #include "common/io/clock.h"
 #include "common/io/task_scope.h"
 #include "common/meta/image.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker {
 

@@ -1,6 +1,6 @@
 // Compares two images in the slow and obvious way.
-#include "common/meta/bucket.h"
 #include "common/meta/delta.h"
+#include "common/meta/tier/bucket.h"
 
 namespace meta {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "common/base/text.h"
 #include "common/meta/access.h"
-#include "common/meta/bucket.h"
 #include "common/meta/features.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/bucket.h"
+#include "common/meta/tier/loss.h"
 
 namespace meta {
 namespace {

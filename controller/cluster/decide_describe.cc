@@ -1,6 +1,6 @@
 // What is there, as values to compare with what is wanted: for the operator.
 #include "common/meta/apply.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 #include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/verdict.h"
 

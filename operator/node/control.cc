@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "common/base/level.h"
-#include "common/meta/bucket.h"
 #include "common/meta/image.h"
+#include "common/meta/tier/bucket.h"
 #include "operator/node/control_calls.h"
 #include "proto/methods.h"
 

@@ -1,6 +1,6 @@
 // This test runs the whole operator with a Cluster that is restored from its bucket.
 #include "common/base/level.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 #include "operator/node/test_operator.h"
 #include "operator/plan/status.h"
 #include "proto/records.pb.h"

@@ -7,7 +7,7 @@
 
 #include "broker/fetch/fetch_session.h"
 #include "broker/partition/append_and_read.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker {
 

@@ -17,8 +17,8 @@
 #include "common/base/random.h"
 #include "common/io/object_store.h"
 #include "common/io/task_scope.h"
-#include "common/meta/bucket.h"
 #include "common/meta/delta.h"
+#include "common/meta/tier/bucket.h"
 
 namespace broker::tier {
 

@@ -15,7 +15,7 @@
 #include "common/client/client.h"
 #include "common/config/tier_config.h"
 #include "common/io/object_store.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 
 namespace broker::tier {
 

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 
 namespace broker::tier {
 

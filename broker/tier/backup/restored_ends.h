@@ -11,7 +11,7 @@
 #include "broker/tier/backup/bucket_calls.h"
 #include "broker/tier/backup/leader_offsets.h"
 #include "broker/tier/backup/restore_patience.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker::tier {
 

@@ -11,7 +11,7 @@
 #include "broker/tier/core/orphans.h"
 #include "common/base/level.h"
 #include "common/meta/apply.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 #include "tests/sim/sim_clock.h"
 #include "tests/sim/sim_executor.h"
 #include "tests/sim/sim_object_store.h"

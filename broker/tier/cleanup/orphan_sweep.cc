@@ -10,7 +10,7 @@
 #include "broker/tier/cleanup/limits.h"
 #include "broker/tier/core/orphans.h"
 #include "common/io/task_scope.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 
 namespace broker::tier {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/tier/core/orphans.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 
 namespace broker::tier {
 

@@ -18,7 +18,7 @@
 #include "common/io/object_store.h"
 #include "common/io/task.h"
 #include "common/meta/image.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker::tier {
 

@@ -7,7 +7,7 @@
 #include "broker/tier/cleanup/limits.h"
 #include "broker/tier/core/orphans.h"
 #include "common/base/mutant.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 
 namespace broker::tier {
 

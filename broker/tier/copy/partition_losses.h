@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "broker/tier/core/manifest_history.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker::tier {
 

@@ -20,7 +20,7 @@
 #include "broker/tier/core/segment_objects.h"
 #include "common/io/object_store.h"
 #include "common/io/task.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 
 namespace broker::tier {
 

@@ -13,8 +13,8 @@
 #include "common/config/def.h"
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
-#include "common/meta/bucket.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/bucket.h"
+#include "common/meta/tier/loss.h"
 #include "common/record/compress.h"
 
 namespace broker::tier {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "broker/tier/core/rewind.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker::tier {
 

@@ -10,7 +10,7 @@
 #include "broker/tier/core/connect_tables.h"
 #include "common/base/mutant.h"
 #include "common/meta/apply.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker::tier {
 namespace {

@@ -15,8 +15,8 @@
 #include "common/base/return_if_error.h"
 #include "common/client/offsets.h"
 #include "common/meta/apply.h"
-#include "common/meta/loss.h"
 #include "common/meta/reportable_text.h"
+#include "common/meta/tier/loss.h"
 #include "common/text/when.h"
 #include "proto/topic_restore_methods.h"
 

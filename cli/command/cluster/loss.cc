@@ -1,5 +1,5 @@
 // moldau loss list | acknowledge.
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 #include "controller/cluster/health/partition_health.h"
 #include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/relocation.h"

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/base/level.h"
-#include "common/meta/loss.h"
 #include "common/meta/reportable_text.h"
+#include "common/meta/tier/loss.h"
 #include "controller/cluster/brokers/broker_epoch.h"
 
 namespace controller::cluster {

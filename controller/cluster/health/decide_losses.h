@@ -1,5 +1,5 @@
-// Decides the requests about lost records (common/meta/loss.h), and makes their health finding. It
-// is pure.
+// Decides the requests about lost records (common/meta/tier/loss.h), and makes their health
+// finding. It is pure.
 #pragma once
 
 #include "controller/cluster/decide.h"

@@ -1,7 +1,7 @@
 // Tests the requests about losses, on an image that applies what is decided.
 #include "controller/cluster/health/decide_losses.h"
 
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 #include "controller/cluster/test_decide.h"
 
 namespace controller::cluster {

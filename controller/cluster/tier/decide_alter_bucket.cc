@@ -10,7 +10,7 @@
 #include "common/base/mutant.h"
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 #include "controller/cluster/brokers/broker_epoch.h"
 #include "controller/cluster/brokers/producer_id_allocator.h"
 #include "controller/cluster/capacity.h"

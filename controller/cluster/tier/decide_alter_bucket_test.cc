@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "common/meta/access.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 #include "controller/cluster/test_decide.h"
 
 namespace controller::cluster {

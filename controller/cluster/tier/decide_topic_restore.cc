@@ -8,8 +8,8 @@
 
 #include "common/base/return_if_error.h"
 #include "common/meta/apply.h"
-#include "common/meta/bucket.h"
 #include "common/meta/reportable_text.h"
+#include "common/meta/tier/bucket.h"
 #include "controller/cluster/brokers/broker_epoch.h"
 #include "controller/cluster/health/decide_losses.h"
 #include "controller/cluster/tier/decide_alter_bucket.h"

@@ -1,8 +1,8 @@
 // Tests the requests of a topic's restore, on an image that applies what is decided.
 #include "controller/cluster/tier/decide_topic_restore.h"
 
-#include "common/meta/bucket.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/bucket.h"
+#include "common/meta/tier/loss.h"
 #include "controller/cluster/security/audit_calls.h"
 #include "controller/cluster/test_decide.h"
 #include "controller/cluster/tier/decide_alter_bucket.h"

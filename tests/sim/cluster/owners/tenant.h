@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 #include "tests/sim/cluster/link/link_producer.h"
 #include "tests/sim/cluster/link/site.h"
 #include "tests/sim/cluster/tier/record_account.h"

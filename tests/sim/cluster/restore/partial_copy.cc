@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "broker/tier/core/keys.h"
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 #include "proto/loss_methods.h"
 
 namespace sim {

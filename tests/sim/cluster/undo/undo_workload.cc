@@ -15,7 +15,7 @@
 #include "common/base/return_if_error.h"
 #include "common/client/fetcher.h"
 #include "common/client/offsets.h"
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 #include "proto/topic_restore_methods.h"
 #include "tests/sim/cluster/link/link_producer.h"
 #include "tests/sim/cluster/link/site.h"

@@ -1,5 +1,5 @@
 // Applies LossRecord, writes it to snapshots, and finds the losses of a partition.
-#include "common/meta/loss.h"
+#include "common/meta/tier/loss.h"
 
 #include <memory>
 #include <utility>

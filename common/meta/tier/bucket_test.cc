@@ -1,5 +1,5 @@
 // What the image keeps about tiered topics without a record of their own.
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 
 #include <gtest/gtest.h>
 

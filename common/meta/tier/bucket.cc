@@ -1,5 +1,5 @@
 // Applies BucketRecord and DeletedTopicRecord, and writes them to snapshots.
-#include "common/meta/bucket.h"
+#include "common/meta/tier/bucket.h"
 
 #include <algorithm>
 
