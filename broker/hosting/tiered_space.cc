@@ -103,6 +103,12 @@ std::uint64_t least_useful_bytes(LogDirectory& directory) {
   return std::clamp<std::uint64_t>(directory.sync_scope().file_system().headroom_bytes, 1, 1 << 20);
 }
 
+// A disk counts as full until it is probed, although the last drop may have been enough.
+bool has_space_again(LogDirectory& directory) {
+  return directory.health().full() && directory.sync_scope().file_system().headroom_bytes > 0 &&
+         directory.try_space() && !directory.is_short_of_space();
+}
+
 std::uint64_t capacity_of(const LogDirectory& directory, io::Disk& disk) {
   return disk.space(directory.path()).value_or(io::Space{}).total_bytes;
 }
@@ -191,7 +197,7 @@ void TieredSpace::free(LogDirectory& directory, std::span<Replica> replicas, bas
     Need need{.bytes = needed - freed,
               .bytes_min = std::max(share, least_useful_bytes(directory) / kLeastShare)};
     for (Replica& replica : replicas) need.ends.emplace_back(&replica, base::Offset(INT64_MAX));
-    plan_drops(need, shortage, now);
+    if (plan_drops(need, shortage, now) > 0 && has_space_again(directory)) shortage.pending.clear();
   }
   // What a leader drops for itself also frees its followers.
   if (shortage.pending.empty()) {

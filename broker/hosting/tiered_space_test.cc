@@ -96,7 +96,16 @@ TEST(TieredSpace, DropsOnlyAsALastResort) {
     EXPECT_EQ(disk->free(0, 2), 4);
     EXPECT_EQ(disk->free(600'000, 3), 4);
     EXPECT_TRUE(disk->losses.empty());
+    EXPECT_TRUE(disk->replica.directory->health().full());
   }
+}
+
+// Goal: a disk that only still counts as full loses nothing. Method: it passes a probe.
+TEST(TieredSpace, ProbesAFullDiskBeforeItDrops) {
+  FullDisk disk(1, 1024);
+  EXPECT_EQ(disk.free(0, 2), 4);
+  EXPECT_EQ(disk.free(60'000), 4);
+  EXPECT_FALSE(disk.replica.directory->health().full());
 }
 
 // Goal: a planned drop does not happen if the bucket returns before its loss is recorded.

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from cluster.loop_disk import LoopDisk, why_not
 from harness import link, machines, wire
-from harness.checks import check, equal
+from harness.checks import Failed, check, equal
 from harness.minio import TieredSites
 from harness.process import kill_all
 from harness.suite import Suite
@@ -134,6 +134,11 @@ def marker_is_dropped(small: SmallBroker) -> None:
     topic = RawTopic(small.broker, "events")
     first, second = RawTransactions(topic, "first"), RawTransactions(topic, "second")
     now = int(time.time() * 1000)
+
+    def begin() -> bool:
+        first.write("committed", now)
+        return True
+
     first.write("aborted", now)
     small.write(4)
     second.write("dropped", now)
@@ -145,7 +150,8 @@ def marker_is_dropped(small: SmallBroker) -> None:
     small.write(200)
     small.minio.start()
     small.await_uploads()
-    first.write("committed", now)
+    # The coordinator shares the disk, and may not have recovered yet.
+    until("a transaction begins", WAIT, begin, retry_on=(Failed,))
     first.end(commits=True)
 
     mirror = small.sites.new_moldau()
