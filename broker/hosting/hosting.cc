@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/hosting/hosting_round.h"
+#include "broker/hosting/tier_epoch.h"
 #include "broker/membership/loss_reports.h"
 #include "broker/membership/registrar.h"
 #include "common/base/level.h"
@@ -161,6 +162,8 @@ PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) con
   const bool is_promoted = topic.mirror && topic.mirror->is_promoted();
   const bool is_restored = topic.tier.restored_epoch > base::LeaderEpoch(0);
   const bool is_guarded = level_ >= base::kTruncationGuardLevel;
+  const auto replica =
+      topic.tier.epoch > 0 ? node_.partitions->snapshot()->find(topic.id, index) : nullptr;
   return {
       .leader = pending_.is_ahead({topic.id, index}) ? meta::kNoBroker : state.leader,
       .set = {.leader_epoch = state.leader_epoch,
@@ -175,7 +178,7 @@ PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) con
       .is_resyncing = topic.mirror && topic.mirror->state == meta::MirrorState::kResyncing,
       .promoted_epoch = is_promoted ? std::optional(topic.mirror->promoted_epoch) : std::nullopt,
       .restored_epoch = is_restored ? std::optional(topic.tier.restored_epoch) : std::nullopt,
-      .has_left_tiering = topic.tier.epoch > 0,
+      .has_left_tiering = replica != nullptr && has_left_tiering(*replica, topic, disk_),
       .is_current = is_current_};
 }
 

@@ -5,6 +5,7 @@
 
 #include "broker/hosting/hosting_round.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/hosting/tier_epoch.h"
 #include "broker/log/retention/retention.h"
 #include "broker/log/segments/segment_name.h"
 #include "broker/partition/compaction.h"
@@ -233,6 +234,7 @@ void Hosting::write_checkpoints() {
           });
           if (!is_tiered) continue;
           *has_tiered = true;
+          note_tier_epoch(*partition, *node_.image(), disk_);
           partition->tiers.roll_for_upload(now);
           *wants_space = *wants_space || partition->directory()->bytes_wanted() > 0;
         }

@@ -5,6 +5,7 @@
 
 #include "broker/hosting/hosting_round.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/hosting/tier_epoch.h"
 #include "broker/log/directories/partition_metadata.h"
 #include "broker/membership/registrar.h"
 #include "broker/partition/log_config.h"
@@ -82,6 +83,10 @@ void Hosting::open_one(Round& round, Opening& opening) {
       std::move(log), opening.config, replica_services(*directory), known.value_or(base::Offset(0)),
       HandoverTerms{is_recovered ? LogTrust::kRecovered : LogTrust::kUnconfirmed,
                     std::chrono::milliseconds(node_.config.handover_wait_ms)});
+  if (const meta::Topic* topic = round.change.image->topic(opening.topic_id)) {
+    note_tier_epoch(*opening.opened, *round.change.image, disk_);
+    opening.role.has_left_tiering = has_left_tiering(*opening.opened, *topic, disk_);
+  }
   ++shared_->open;
 }
 

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "broker/hosting/hosting.h"
+#include "broker/hosting/tier_epoch.h"
 #include "broker/membership/registrar.h"
 #include "common/base/min_in_sync.h"
 
@@ -67,6 +68,7 @@ bool Hosting::free_tiered(LogDirectory& directory, std::vector<Advance>& advance
     if (advance.to || advance.partition->directory() != &directory) continue;
     if (!advance.partition->config()->remote_storage_enable) continue;
     advance.to = base::Offset(0);
+    if (!note_tier_epoch(*advance.partition, *image, disk_)) continue;
     replicas.push_back({.partition = advance.partition.get(),
                         .full_followers = needed_full_followers(*advance.partition, *image)});
   }

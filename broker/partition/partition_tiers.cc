@@ -122,8 +122,8 @@ void PartitionTiers::reconcile(LockedPartition& locked) {
     if (has_reported_untiered_.exchange(true)) return;
     locked.services.diag->error(
         "replica",
-        "the older records are only in the bucket, but the metadata says that the topic was "
-        "never tiered; they cannot be read, and retention is suspended, until you set "
+        "the older records are only in the bucket, but the metadata is older than the "
+        "topic's tiering; they cannot be read, and retention is suspended, until you set "
         "remote.storage.enable=true again or delete the records below the local start offset",
         {{"partition", partition_.name().to_string()},
          {"local_start_offset", std::to_string(locked.log->local_start_offset().value())}});
