@@ -18,8 +18,9 @@ import time
 SEEDS = 30
 # A seed of these is a life for each operation of a disk: seconds, not a tenth of one.
 FEWER = {"metadata-each-operation": 15, "node-moves": 5, "node-each-operation": 10, "rot": 13, "metadata": 15,
-         "client": 10, "registry": 10, "link": 7, "share": 4, "tiered-restore": 3, "tiered": 4,
-         "tiered-each-operation": 2, "tiered-operations": 8, "slow-follower": 3, "absences": 7,
+         "client": 10, "registry": 10, "link": 7, "share": 4, "tiered-restore": 3, "tiered": 3,
+         "tiered-each-operation": 2, "tiered-operations": 10, "tiered-failback": 3, "tiered-undo": 6,
+         "tiered-owners": 6, "tiered-idle": 1, "slow-follower": 3, "absences": 7,
          "refused-batch": 3, "replaced-coordinator": 5, "full-coordinators": 5}
 STORAGE = ("node", "metadata", "rot", "tiered", "damaged", "deletions", "lookups", "restores", "upgrade")  # Prefixes.
 SECONDS_MAX = 1200

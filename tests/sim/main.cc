@@ -18,9 +18,11 @@
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
+#include "tests/sim/cluster/owners/owners_workload.h"
 #include "tests/sim/cluster/restore/restore_workload.h"
 #include "tests/sim/cluster/share/share_workload.h"
 #include "tests/sim/cluster/tier/tiered_workloads.h"
+#include "tests/sim/cluster/undo/undo_workload.h"
 #include "tests/sim/cluster/workloads.h"
 #include "tests/sim/cluster/workloads/registry_workload.h"
 #include "tests/sim/groups/groups.h"
@@ -70,11 +72,15 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"registry", sim::run_registry},
     {"share", sim::run_share},
     {"link", sim::run_link},
+    {"tiered-owners", sim::run_tiered_owners},
+    {"tiered-idle", sim::run_tiered_idle},
     {"tiered-restore", sim::run_tiered_restore},
+    {"tiered-undo", sim::run_tiered_undo},
     {"changing-minimum", sim::run_changing_minimum},
     {"balance", sim::run_balance},
     {"tiered", sim::run_tiered},
     {"tiered-each-operation", sim::run_tiered_each_operation},
+    {"tiered-failback", sim::run_tiered_failback},
     {"tiered-operations", sim::run_tiered_operations},
     // A few operations for each seed: forty seeds in a row are all of them.
     {"node-moves", [](sim::World& world) { sim::run_node_moves(world, 40); }},

@@ -12,7 +12,12 @@ using wire::ErrorCode;
 
 namespace {
 constexpr std::int64_t kWaitMax = 16;
+
+std::string site_of(const std::string& host) {
+  const std::size_t end = host.find("-broker-");
+  return end == std::string::npos ? "" : host.substr(0, end);
 }
+}  // namespace
 
 std::string broker_host(std::int32_t broker, const std::string& site) {
   return (site.empty() ? "broker " : site + "-broker-") + std::to_string(broker);
@@ -53,7 +58,7 @@ void LeaderClient::ask() {
           leader_epoch_ = partition.leader_epoch;
           looking_ = false;
           found_ = true;
-          client_.aim(broker_host(partition.leader_id));
+          client_.aim(broker_host(partition.leader_id, site_of(brokers_.front())));
           facts_.world.trace("leader found", static_cast<std::uint64_t>(partition.leader_id),
                              static_cast<std::uint64_t>(partition.leader_epoch));
           return;

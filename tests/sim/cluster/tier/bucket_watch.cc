@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "broker/partition/partition.h"
+#include "tests/sim/cluster/tier/record_account.h"
 
 namespace sim {
 
@@ -46,6 +47,16 @@ void BucketWatch::on_lineage_lost(const std::string& topic, std::int64_t offset)
 
 void BucketWatch::on_lineage_settled(const std::string& topic) {
   watched_.at({topic, 0}).is_diverged = false;
+}
+
+const meta::Image& BucketWatch::image() {
+  if (meta::ImagePtr current = cluster_.image()) image_ = std::move(current);
+  return *image_;
+}
+
+base::Offset BucketWatch::behind_losses(const BatchLedger& partition, base::Offset from) {
+  return base::Offset(
+      end_of_losses(image(), partition.topic(), partition.partition(), from.value()));
 }
 
 const tier::Manifest* BucketWatch::manifest(const BatchLedger& partition) const {
@@ -138,11 +149,12 @@ void BucketWatch::verify(Watched& watched, const tier::RemoteSegment& segment,
   record::BatchReader batches(base::as_bytes(bytes.substr(0, segment.size)));
   base::Offset next = segment.start;
   while (const auto batch = batches.next()) {
-    if (batch->base_offset() > next) break;
+    if (batch->base_offset() > behind_losses(*watched.ledger, next)) break;
     watched.ledger->record(*batch, key);
     next = batch->next_offset();
   }
-  if (next != segment.end || batches.position() != segment.size) {
+  if (next > segment.end || behind_losses(*watched.ledger, next) < segment.end ||
+      batches.position() != segment.size) {
     cluster_.facts.wrong(key + " has no batch at " + offset_text(next));
   }
 }
@@ -186,14 +198,14 @@ void BucketWatch::check_coverage(Watched& watched) {
   if (newest.start > watched.start) {
     return wrong("starts at " + offset_text(newest.start) + ", above the log start");
   }
-  if (watched.copied > std::max(newest.end, watched.start)) {
+  if (watched.copied > behind_losses(*watched.ledger, std::max(newest.end, watched.start))) {
     return wrong("ends at " + offset_text(newest.end) + ", but a replica relies on it up to " +
                  offset_text(watched.copied));
   }
   watched.relied_on.erase(watched.relied_on.begin(), watched.relied_on.lower_bound(watched.start));
   for (const auto& [offset, id] : watched.relied_on) {
     const tier::RemoteSegment* segment = newest.find(offset);
-    if (segment == nullptr || segment->id != id) {
+    if (segment == nullptr || (segment->id != id && !allows_merges_)) {
       return wrong("has lost the confirmed segment with offset " + offset_text(offset));
     }
   }

@@ -1,7 +1,8 @@
 // Checks the bucket against the replicas after every event. These rules must always hold:
 //
 // - The segments of a partition's newest manifest exist, and have exactly the committed batches.
-// - No replica counts a record as copied, or lacks it locally, unless that manifest has it.
+// - No replica counts a record as copied, or lacks it locally, unless that manifest has it or a
+//   loss names it.
 // - A segment on which a leader has relied stays in all later manifests until the log start passes
 //   it. This is what fencing guarantees.
 // - A manifest or segment is never overwritten with other bytes.
@@ -39,6 +40,13 @@ class BucketWatch {
   void on_lineage_lost(const std::string& topic, std::int64_t offset);
   void on_lineage_settled(const std::string& topic);
 
+  // Segments may be replaced by merged ones from now on.
+  void allow_merges() { allows_merges_ = true; }
+
+  // Returns the metadata of the active controller, or else the last that was seen.
+  const meta::Image& image();
+  // Returns the first offset at or after `from` that no loss names.
+  base::Offset behind_losses(const BatchLedger& partition, base::Offset from);
   // Returns the partition's newest manifest, or null.
   const broker::tier::Manifest* manifest(const BatchLedger& partition) const;
   // Returns the key of some object or unfinished upload that no newest manifest needs.
@@ -70,6 +78,8 @@ class BucketWatch {
 
   Cluster& cluster_;
   SimBucket& bucket_;
+  meta::ImagePtr image_ = std::make_shared<meta::Image>();
+  bool allows_merges_ = false;
   std::map<Name, Watched> watched_;
   std::map<std::string, std::size_t> hashes_;  // of the objects that have ever existed, by key
   std::vector<std::pair<int, std::uint64_t>> progress_;  // of each broker at the last check

@@ -18,7 +18,7 @@ RoamingReader::RoamingReader(Facts& facts, const std::string& name,
     : facts_(facts),
       ledger_(ledger),
       history_(facts.history(ledger.topic(), ledger.partition())),
-      options_(options),
+      options_(std::move(options)),
       random_(facts.world.random(name + " seeks")),
       client_(facts, name, std::move(brokers), ledger.topic(), ledger.partition()) {
   client_.find_leader();
@@ -28,6 +28,10 @@ RoamingReader::RoamingReader(Facts& facts, const std::string& name,
 void RoamingReader::wrong(const std::string& what) {
   facts_.wrong(client_.host() + " at " + std::to_string(position_) + " of " + ledger_.name() +
                ": " + what);
+}
+
+bool RoamingReader::is_lost(std::int64_t start, std::int64_t end) const {
+  return options_.behind_losses && options_.behind_losses(start) >= end;
 }
 
 void RoamingReader::step_soon() {
@@ -119,6 +123,8 @@ void RoamingReader::on_fetched(const Data& data, std::int64_t deleted_before) {
   const bool is_deleted =
       data.error_code == ErrorCode::kOffsetOutOfRange && data.log_start_offset > position_;
   if (!is_deleted && retries(data.error_code)) return;
+  if (is_lost(history_.deletable(), data.log_start_offset))
+    history_.asked_to_delete(data.log_start_offset);
   // A new leader may not have heard of a start that retention has moved.
   history_.start_is(data.log_start_offset, {.start = deleted_before}, "Fetch");
   log_start_ = std::max(log_start_, data.log_start_offset);
@@ -143,7 +149,8 @@ void RoamingReader::take_batches(const Data& data) {
   while (const auto batch = batches.next()) {
     const std::int64_t start = batch->base_offset().value();
     const std::int64_t end = batch->next_offset().value();
-    if (start > position_) return wrong("the next batch is at " + std::to_string(start));
+    if (start > position_ && !is_lost(position_, start))
+      return wrong("the next batch is at " + std::to_string(start));
     if (end > limit) return wrong("a batch is not committed yet");
     ledger_.record(*batch, client_.host());
     while (!pending.empty() && pending.begin()->first < end) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -22,6 +23,8 @@ class RoamingReader {
     // Some of its seeks look up a time. The partition must have no retention and no transactions.
     bool looks_up_times = false;
     bool is_read_committed = false;
+    // Returns how far the reader may jump from an offset, because losses name the records.
+    std::function<std::int64_t(std::int64_t)> behind_losses;
   };
   // It starts at once.
   RoamingReader(Facts& facts, const std::string& name, std::vector<std::string> brokers,
@@ -45,6 +48,7 @@ class RoamingReader {
   void on_fetched(const Data& data, std::int64_t deleted_before);
   void take_batches(const Data& data);
   void take_values(const record::BatchView& batch, bool is_aborted);
+  bool is_lost(std::int64_t start, std::int64_t end) const;
   bool retries(wire::ErrorCode error);
   void wrong(const std::string& what);
 

@@ -7,6 +7,8 @@
 #include "broker/partition/partition.h"
 #include "common/wire/msg/incremental_alter_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_response.h"
+#include "common/wire/msg/moldau_admin_request.h"
+#include "common/wire/msg/moldau_admin_response.h"
 
 namespace sim {
 namespace {
@@ -27,6 +29,8 @@ TieredCluster::TieredCluster(World& at, ClusterOptions options)
 
 bool TieredCluster::create_tiered(const std::string& topic, Configs configs) {
   watch.watch(topic);
+  if (configs.contains("retention.bytes") || configs.contains("retention.ms"))
+    expiring_.insert(topic);
   configs.insert({{"remote.storage.enable", "true"},
                   {"retention.ms", "-1"},
                   {"local.retention.ms", "100"},
@@ -37,8 +41,10 @@ bool TieredCluster::create_tiered(const std::string& topic, Configs configs) {
 
 bool TieredCluster::alter(const std::string& topic, const Configs& configs) {
   constexpr std::int8_t kTopicResource = 2;
+  constexpr std::int8_t kBrokerResource = 4;
   wire::IncrementalAlterConfigsRequest request;
-  request.resources.push_back({.resource_type = kTopicResource, .resource_name = topic});
+  request.resources.push_back(
+      {.resource_type = topic.empty() ? kBrokerResource : kTopicResource, .resource_name = topic});
   for (const auto& [key, value] : configs) {
     request.resources.back().configs.push_back({.name = key, .value = value});
   }
@@ -74,6 +80,20 @@ bool TieredCluster::await_remote(const std::string& topic) {
   return is_remote;
 }
 
+void TieredCluster::call_until(OperatedCluster& site, const std::string& method,
+                               const std::string& request,
+                               const std::function<bool(const meta::Image&)>& is_done) {
+  const base::BytesView bytes = base::as_bytes(request);
+  const wire::MoldauAdminRequest call{
+      .method = method, .timeout_ms = 1'000, .payload = {bytes.begin(), bytes.end()}};
+  const bool has_ended =
+      site.admin.insist<wire::MoldauAdminResponse>(call, 0, [&site, is_done](const auto&) {
+        const meta::ImagePtr image = site.cluster.image();
+        return image != nullptr && is_done(*image);
+      });
+  if (!has_ended) site.cluster.facts.no_progress(method + " has no effect");
+}
+
 void TieredCluster::await_no_garbage() {
   const base::Instant limit = world.now() + std::chrono::minutes(1);
   while (const auto garbage = watch.find_garbage()) {
@@ -84,9 +104,12 @@ void TieredCluster::await_no_garbage() {
 }
 
 RoamingReader& TieredCluster::add_reader(const std::string& topic, RoamingReader::Options options) {
-  return *readers_.emplace_back(
-      std::make_unique<RoamingReader>(cluster.facts, "reader" + std::to_string(readers_.size()),
-                                      cluster.broker_hosts(), watch.watch(topic), options));
+  options.behind_losses = [this, topic](std::int64_t from) {
+    return end_of_losses(watch.image(), topic, 0, from);
+  };
+  return *readers_.emplace_back(std::make_unique<RoamingReader>(
+      cluster.facts, "reader" + std::to_string(readers_.size()), cluster.broker_hosts(),
+      watch.watch(topic), std::move(options)));
 }
 
 std::int64_t TieredCluster::read_all(const std::string& topic, bool is_read_committed) {
@@ -96,12 +119,45 @@ std::int64_t TieredCluster::read_all(const std::string& topic, bool is_read_comm
   const bool has_read = await("a consumer reading " + topic + " up to " + std::to_string(end),
                               [&] { return reader.position() >= end; });
   reader.stop();
-  for (const auto& [offset, value] : history.by_offset()) {
-    if (!has_read || offset < reader.log_start() || offset >= end) continue;
-    expect(reader.values().contains(offset),
-           "offset " + std::to_string(offset) + " of " + topic + " is lost");
-  }
+  const auto& known = history.by_offset();
+  if (has_read) account_for(topic, {known.begin(), known.lower_bound(end)});
   return reader.log_start();
+}
+
+void TieredCluster::account_for(const std::string& topic, RecordAccount::Values acknowledged) {
+  const RoamingReader& reader = *readers_.back();
+  const std::int64_t deletable = cluster.facts.history(topic, 0).deletable();
+  const auto why = find_silent_loss(
+      {.topic = topic,
+       .acknowledged = std::move(acknowledged),
+       .readable = reader.values(),
+       .expired_below = expiring_.contains(topic) ? reader.log_start()
+                                                  : std::min(reader.log_start(), deletable)},
+      watch.image());
+  expect(!why, why.value_or(""));
+}
+
+RecordAccount::Values TieredCluster::forget_from(const std::string& topic, std::int64_t offset) {
+  watch.on_lineage_lost(topic, offset);
+  PartitionHistory& history = cluster.facts.history(topic, 0);
+  RecordAccount::Values known = history.by_offset();
+  history.power_lost();
+  for (const auto& [at, value] : known) {
+    if (at < offset) history.acknowledged(value, at);
+  }
+  return known;
+}
+
+void TieredCluster::vary_bucket_settings() {
+  base::Random choices = world.random("bucket settings");
+  const bool merges = choices.chance(1, 3);
+  const bool keeps_deleted = choices.chance(1, 3);
+  if (merges) watch.allow_merges();
+  for (const auto& broker : cluster.brokers) {
+    broker->given["moldau.s3.merge.segments"].value = merges ? "3" : "1";
+    if (merges) broker->given.insert({"moldau.s3.backup.retention.ms", {"5000"}});
+    if (keeps_deleted) broker->given["moldau.s3.deleted.retention.ms"].value = "6000";
+  }
 }
 
 }  // namespace sim

@@ -3,11 +3,14 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "broker/hosting/hosting.h"
 #include "broker/partition/partition.h"
 #include "common/wire/msg/elect_leaders_request.h"
 #include "common/wire/msg/elect_leaders_response.h"
+#include "proto/loss_methods.h"
 #include "tests/sim/cluster/disk_backup.h"
 #include "tests/sim/cluster/tier/tiered_cluster.h"
 #include "tests/sim/cluster/tier/tiered_workloads.h"
@@ -21,16 +24,24 @@ class TieredOperations : private TieredCluster {
 
   void run() {
     using Operation = void (TieredOperations::*)();
-    static constexpr Operation kOperations[] = {
-        &TieredOperations::elect_outdated_replica, &TieredOperations::elect_diverged_replica,
-        &TieredOperations::replace_all_disks,      &TieredOperations::replace_disk_without_bucket,
-        &TieredOperations::restore_controller,     &TieredOperations::leave_tiering,
-        &TieredOperations::disable_copying,        &TieredOperations::fill_disks};
+    static constexpr Operation kOperations[] = {&TieredOperations::elect_outdated_replica,
+                                                &TieredOperations::elect_diverged_replica,
+                                                &TieredOperations::replace_all_disks,
+                                                &TieredOperations::replace_disk_without_bucket,
+                                                &TieredOperations::restore_controller,
+                                                &TieredOperations::leave_tiering,
+                                                &TieredOperations::disable_copying,
+                                                &TieredOperations::fill_disks,
+                                                &TieredOperations::fill_disks_behind_a_quota,
+                                                &TieredOperations::return_to_snapshots};
     for (const auto& broker : cluster.brokers) {
       // Without headroom, a log directory keeps no reserve for a full disk.
       broker->disk.traits.headroom_bytes = 16 << 10;
       broker->given["moldau.s3.backup.retention.ms"].value = "20000";
+      // A broker that returns alone may have to wait for two of these before it writes.
+      broker->given["moldau.s3.owner.timeout.ms"].value = "9000";
     }
+    vary_bucket_settings();
     cluster.start();
     if (!create_tiered(topic_)) return;
     write(topic_);
@@ -59,6 +70,19 @@ class TieredOperations : private TieredCluster {
   void write_to_bucket() {
     write(topic_);
     await_remote(topic_);
+  }
+  Writer& start_producer(bool is_idempotent) {
+    Writer& producer = *producers_.emplace_back(std::make_unique<Writer>(
+        cluster.facts, "producer" + std::to_string(producers_.size()), cluster.broker_hosts(),
+        Writer::Options{.topic = topic_, .idempotent = is_idempotent}));
+    producer.start();
+    return producer;
+  }
+  void finish_after(Writer& producer, std::uint64_t count) {
+    const std::uint64_t wanted = producer.acknowledged() + count;
+    await("further writes", [&] { return producer.acknowledged() > wanted; });
+    producer.finish();
+    await("the producer finishing", [&] { return producer.done(); });
   }
   void stop_running() {
     for (const auto& broker : cluster.brokers) {
@@ -94,10 +118,7 @@ class TieredOperations : private TieredCluster {
     for (const auto& other : cluster.brokers) {
       if (other.get() != diverged) cluster.facts.network.cut(diverged->host(), other->host());
     }
-    Writer& producer = *producers_.emplace_back(std::make_unique<Writer>(
-        cluster.facts, "unlucky" + std::to_string(producers_.size()), cluster.broker_hosts(),
-        Writer::Options{.topic = topic_, .idempotent = false}));
-    producer.start();
+    Writer& producer = start_producer(false);
     await("an uncommitted record", [&] { return leader_bounds().durable > common_end; });
     producer.finish();
     const base::Offset diverged_end = leader_bounds().end;
@@ -105,13 +126,13 @@ class TieredOperations : private TieredCluster {
     cluster.facts.network.heal();
     write_to_bucket();
     stop_running();
-    watch.on_lineage_lost(topic_, common_end.value());
-    history().power_lost();
+    const auto acknowledged = forget_from(topic_, common_end.value());
     diverged->start();
     elect_uncleanly();
     read_all(topic_);
     await("the manifest losing the dead branch",
           [&] { return watch.manifest(watch.watch(topic_))->end <= diverged_end; });
+    account_for(topic_, acknowledged);
     start_all();
     settle(topic_);
     watch.on_lineage_settled(topic_);
@@ -177,7 +198,19 @@ class TieredOperations : private TieredCluster {
     start_all();
     // The objects of a deleted topic would be gone by then.
     world.run_for(std::chrono::seconds(10));
+    proto::AcknowledgeLossesRequest request;
+    const bool is_reported = await("the report of the unknown topic", [&] {
+      for (const auto& [id, loss] : watch.image().losses()) {
+        if (loss->topic == later) request.add_ids(id);
+      }
+      return request.ids_size() > 0;
+    });
+    if (!is_reported) return;
     watch.on_deleted(later);
+    call_until(*this, proto::methods::kAcknowledgeLosses, request.SerializeAsString(),
+               [id = request.ids(0)](const meta::Image& image) {
+                 return (*image.losses().find(id))->is_acknowledged;
+               });
   }
 
   // The leader may die before it has deleted anything.
@@ -198,6 +231,22 @@ class TieredOperations : private TieredCluster {
       });
     }
     expect(read_all(topic_) == end.value(), "the log does not start at its local start");
+    const DiskBackup untiered = back_up(cluster.controllers.front()->disk);
+    alter(topic_, {{"remote.storage.enable", "true"}});
+    if (random.chance(2, 3)) return_to_untiered_metadata(untiered);
+  }
+
+  // The restored metadata says that tiering was turned off, but that was before these uploads.
+  void return_to_untiered_metadata(const DiskBackup& backup) {
+    write_to_bucket();
+    stop_running();
+    ControllerMachine& controller = *cluster.controllers.front();
+    controller.crash(false);
+    restore(controller.disk, backup);
+    cluster.forget_leaders();
+    controller.start();
+    start_all();
+    settle(topic_);
     alter(topic_, {{"remote.storage.enable", "true"}});
   }
 
@@ -215,34 +264,89 @@ class TieredOperations : private TieredCluster {
     alter(topic_, {{"remote.log.copy.disable", "false"}, {"local.retention.ms", "100"}});
   }
 
-  // The disks fill while the bucket is down. Writes go on only if the oldest records are dropped.
-  void fill_disks() {
-    const bool drops = random.chance(1, 2);
-    alter(topic_, {{"moldau.remote.when.full", drops ? "drop-oldest" : "refuse"},
-                   {"min.insync.replicas", "2"}});
-    if (drops) history().may_expire();
-    bucket.faults.error = io::ObjectError::Kind::kUnavailable;
+  void leave_little_space() {
     for (int i = 0; i < 8; ++i) write(topic_);
     for (const auto& broker : cluster.brokers) {
       const auto space = broker->disk.space("/").value();
       broker->disk.faults.capacity_bytes = space.total_bytes - space.free_bytes + 20'000;
     }
-    Writer& producer = *producers_.emplace_back(
-        std::make_unique<Writer>(cluster.facts, "filler" + std::to_string(producers_.size()),
-                                 cluster.broker_hosts(), Writer::Options{.topic = topic_}));
-    producer.start();
-    await(drops ? "writes to a full disk" : "a refused write", [&] {
-      return drops ? producer.acknowledged() > 300
-                   : producer.errors().contains(wire::ErrorCode::kKafkaStorageError) ||
-                         producer.errors().contains(wire::ErrorCode::kNotEnoughReplicas);
-    });
+  }
+  static bool was_refused(const Writer& producer) {
+    return producer.errors().contains(wire::ErrorCode::kKafkaStorageError) ||
+           producer.errors().contains(wire::ErrorCode::kNotEnoughReplicas);
+  }
+  std::uint64_t dropped_count() const {
+    std::uint64_t count = 0;
+    for (const auto& each : cluster.brokers) {
+      if (auto* broker = each->broker())
+        count += broker->node().hosting->tiered_space_stats().dropped_records.value();
+    }
+    return count;
+  }
+
+  // The disks fill while the bucket is down. Writes go on only if the oldest records are dropped.
+  void fill_disks() {
+    const bool drops = random.chance(2, 3);
+    alter(topic_, {{"moldau.remote.when.full", drops ? "drop-oldest" : "refuse"},
+                   {"min.insync.replicas", "2"}});
+    const std::uint64_t dropped = dropped_count();
+    bucket.faults.error = io::ObjectError::Kind::kUnavailable;
+    leave_little_space();
+    Writer& producer = start_producer(true);
+    await(drops ? "writes to a full disk" : "a refused write",
+          [&] { return drops ? producer.acknowledged() > 300 : was_refused(producer); });
     // The uploads alone must make room.
     bucket.faults.error.reset();
-    const std::uint64_t wanted = producer.acknowledged() + 100;
-    await("writes after the outage", [&] { return producer.acknowledged() > wanted; });
-    producer.finish();
-    await("the producer finishing", [&] { return producer.done(); });
+    finish_after(producer, 100);
+    expect(drops || dropped_count() == dropped, "a topic that must refuse has dropped records");
     for (const auto& broker : cluster.brokers) broker->disk.faults.capacity_bytes.reset();
+  }
+
+  // The bucket works, so nothing may be dropped.
+  void fill_disks_behind_a_quota() {
+    const std::string quota = "remote.log.manager.copy.max.bytes.per.second";
+    alter(topic_, {{"moldau.remote.when.full", "drop-oldest"}, {"min.insync.replicas", "2"}});
+    alter("", {{quota, "1"}});
+    const std::uint64_t dropped = dropped_count();
+    leave_little_space();
+    Writer& producer = start_producer(true);
+    await("a refused write", [&] { return was_refused(producer) || dropped_count() > dropped; });
+    world.run_for(std::chrono::seconds(7));
+    alter("", {{quota, "1000000000"}});
+    finish_after(producer, 20);
+    expect(dropped_count() == dropped, "records were dropped while the bucket worked");
+    for (const auto& broker : cluster.brokers) broker->disk.faults.capacity_bytes.reset();
+  }
+
+  // All volumes go back in time while a producer keeps trying. The bucket's newer records stay in
+  // the log, unless the bucket is down for longer than a leader waits.
+  void return_to_snapshots() {
+    ControllerMachine& controller = *cluster.controllers.front();
+    const base::Offset snapshot_end = leader_bounds().end;
+    if (random.chance(1, 2)) stop_all(any_broker(), true);
+    std::vector<std::pair<SimDisk*, DiskBackup>> snapshots{
+        {&controller.disk, back_up(controller.disk)}};
+    for (const auto& broker : cluster.brokers)
+      snapshots.emplace_back(&broker->disk, back_up(broker->disk));
+    start_all();
+    write_to_bucket();
+    controller.crash(false);
+    for (const auto& broker : cluster.brokers) broker->crash(false);
+    for (const auto& [disk, files] : snapshots) restore(*disk, files);
+    cluster.forget_leaders();
+    const bool is_down = random.chance(1, 3);
+    const auto acknowledged =
+        is_down ? forget_from(topic_, snapshot_end.value()) : history().by_offset();
+    if (is_down) bucket.faults.error = io::ObjectError::Kind::kUnavailable;
+    controller.start();
+    start_all();
+    finish_after(start_producer(false), 5);
+    bucket.faults.error.reset();
+    settle(topic_);
+    if (!await_remote(topic_)) return;
+    watch.on_lineage_settled(topic_);
+    read_all(topic_);
+    account_for(topic_, acknowledged);
   }
 
   const std::string topic_ = "operated";

@@ -25,6 +25,7 @@ class TieredRun : private TieredCluster {
         deleter_(at, cluster.facts.network, "deleter") {}
 
   void run() {
+    vary_bucket_settings();
     cluster.start();
     if (!create_topics()) return;
     // As in the workload `cluster`, slow clients leave more time for what is rare.
@@ -113,7 +114,7 @@ class TieredRun : private TieredCluster {
     bucket.faults = {};
     cluster.facts.slowness = 1;
     cluster.heal();
-    // Timestamps of the future would hold back the local retention.
+    // A clock that was set back would hold back the local retention.
     for (const auto& broker : cluster.brokers) broker->skew(3'600'000);
     for (const auto& producer : producers_) producer->finish();
     transactions_->finish();
@@ -143,6 +144,7 @@ class TieredRun : private TieredCluster {
     for (const auto& broker : cluster.brokers) broker->crash(true);
     cluster.heal();
     read_all(kept_);
+    expect(watch.image().losses().empty(), "a loss is recorded, although nothing was lost");
     read_all(transactional_, true);
     const std::int64_t start = read_all(limited_);
     expect(start == 0 || limited.size_from(start) >= kRetentionBytes,

@@ -17,7 +17,11 @@ void run_tiered(World& world);
 void run_tiered_each_operation(World& world);
 
 // An operator elects leaders uncleanly, replaces disks, restores the controllers, turns tiering off
-// and on, and lets disks fill while the bucket is down.
+// and on, returns to volume snapshots, and lets disks fill with and without an outage.
 void run_tiered_operations(World& world);
+
+// After a failover, the old primary has its extra records only in the bucket. A reverse link must
+// discard exactly those, also if brokers die meanwhile.
+void run_tiered_failback(World& world);
 
 }  // namespace sim

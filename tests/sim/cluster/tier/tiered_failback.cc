@@ -1,0 +1,106 @@
+// The workload `tiered-failback`. The bucket watch fails the run if a segment from before the
+// divergence leaves the manifest.
+#include <chrono>
+#include <memory>
+#include <string>
+
+#include "broker/partition/partition.h"
+#include "common/meta/link.h"
+#include "proto/link.pb.h"
+#include "proto/link_methods.h"
+#include "tests/sim/cluster/tier/tiered_cluster.h"
+#include "tests/sim/cluster/tier/tiered_workloads.h"
+
+namespace sim {
+namespace {
+
+class TieredFailback : private TieredCluster {
+ public:
+  explicit TieredFailback(World& at)
+      : TieredCluster(at, {.controllers = 1, .site = "primary"}),
+        standby_(at, {.controllers = 1, .shared_facts = &cluster.facts, .site = "standby"}) {}
+
+  void run() {
+    cluster.start();
+    standby_.cluster.start();
+    if (!create_tiered(topic_)) return;
+    for (int i = 0; i < 3; ++i) write(topic_);
+    // Otherwise the logs diverge inside a segment.
+    if (random.chance(1, 3)) await_remote(topic_);
+    create_link(standby_, *this, false);
+    if (!await_same_end()) return;
+    const base::Offset common_end = end_at(*this);
+    fail_over(standby_);
+    write(topic_);
+    if (!await_remote(topic_)) return;
+    forget_from(topic_, common_end.value());
+    if (random.chance(3, 4)) standby_.write(topic_);
+
+    create_link(*this, standby_, true);
+    disturb();
+    await("the end of the resync", [this] {
+      const meta::Topic* topic = watch.image().topic(topic_);
+      return topic->is_mirror() && topic->mirror->state == meta::MirrorState::kMirroring;
+    });
+    if (!await_same_end()) return;
+    settle(topic_);
+    if (!await_remote(topic_)) return;
+    fail_over(*this);
+    write(topic_);
+    expect(read_all(topic_) == 0, "the failback has moved the log start offset");
+  }
+
+ private:
+  void create_link(OperatedCluster& target, OperatedCluster& source, bool is_reverse) {
+    meta::Link link{.name = "link", .topics = {"*"}, .reverse = is_reverse};
+    for (const std::string& host : source.cluster.broker_hosts())
+      link.source.push_back(host + ":" + std::to_string(kNodePort));
+    proto::AlterLinkRequest request;
+    request.set_action(proto::AlterLinkRequest::CREATE);
+    *request.mutable_link() = meta::record_of(link);
+    call_until(target, proto::methods::kAlterLink, request.SerializeAsString(),
+               [](const meta::Image& image) { return image.link("link") != nullptr; });
+  }
+
+  void fail_over(OperatedCluster& site) {
+    proto::AlterMirrorsRequest request;
+    request.set_link("link");
+    request.set_action(proto::AlterMirrorsRequest::FAILOVER);
+    call_until(site, proto::methods::kAlterMirrors, request.SerializeAsString(),
+               [this](const meta::Image& image) { return !image.topic(topic_)->is_mirror(); });
+    world.run_for(std::chrono::seconds(1));
+  }
+
+  // The leader dies, or the bucket fails, around the time of the truncation.
+  void disturb() {
+    BrokerMachine* leader = leader_of(topic_);
+    if (leader == nullptr) return;
+    const auto begins = [&] {
+      return replica_on(*leader, topic_)->tiers.state().rewind_to.has_value();
+    };
+    if (!world.run_until(begins, std::chrono::seconds(10))) return;
+    world.run_for(std::chrono::milliseconds(random.below(std::uint64_t{1} << random.below(9))));
+    if (random.chance(1, 3)) bucket.faults.error = io::ObjectError::Kind::kUnavailable;
+    if (random.chance(2, 3)) stop(*leader, false);
+    world.run_for(std::chrono::seconds(random.below(4)));
+    bucket.faults.error.reset();
+    start_all();
+  }
+
+  base::Offset end_at(OperatedCluster& site) {
+    BrokerMachine* leader = site.leader_of(topic_);
+    return leader == nullptr ? base::Offset(-1) : replica_on(*leader, topic_)->bounds().visible;
+  }
+  bool await_same_end() {
+    return await("the mirror catching up", [this] { return end_at(*this) == end_at(standby_); });
+  }
+
+  const std::string topic_ = "returned";
+  OperatedCluster standby_;
+};
+
+}  // namespace
+
+void run_tiered_failback(World& world) { std::make_unique<TieredFailback>(world)->run(); }
+
+}  // namespace sim
