@@ -7,6 +7,7 @@
 #include "broker/hosting/partition_table.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/broker_peers.h"
+#include "common/base/diag.h"
 #include "common/base/mutant.h"
 #include "common/record/control.h"
 #include "common/wire/msg/write_txn_markers_request.h"
@@ -177,6 +178,14 @@ void MarkerSender::on_result(txn::OrderNumber number, const txn::TopicPartition&
   if (stopped_ || found == orders_.end()) return;
   Order& order = found->second;
   order.under_way.erase(at);
+  if (error == ErrorCode::kInvalidProducerEpoch ||
+      error == ErrorCode::kTransactionCoordinatorFenced) {
+    node_.diag.warn("transactions",
+                    "a partition refuses a transaction's marker, because it has a newer epoch",
+                    {{"transactional_id", order.what.id},
+                     {"partition", at.topic + "-" + std::to_string(at.partition)},
+                     {"error", std::string(wire::name(error))}});
+  }
   // Every error is tried again, if only until the metadata says that somebody else coordinates:
   // a transaction without its end would hold up its readers for ever.
   if (error != ErrorCode::kNone && !MUTANT("txn-ignores-marker-errors")) return retry_later();

@@ -6,6 +6,7 @@
 #include "broker/log/directories/log_directory.h"
 #include "broker/log/segments/log_base.h"
 #include "broker/partition/locked_partition.h"
+#include "broker/producer/inherited.h"
 #include "common/base/diag.h"
 #include "common/base/mutant.h"
 
@@ -19,7 +20,7 @@ struct LogTruncator {
   io::IoResult<void> run(const TruncationRequest& request, const Truncation& cut) const;
   io::IoResult<void> copy_again(const CopyTerms& terms, const Truncation& cut) const;
   io::IoResult<void> carry_out(const Truncation& cut, const std::string& keep_in = {}) const;
-  io::IoResult<void> start_at(const LogBase& from) const;
+  io::IoResult<void> start_at(LogBase from) const;
 
   Log& log;
   LogDirectory& directory;
@@ -27,6 +28,7 @@ struct LogTruncator {
   PartitionName name;
   base::Uuid topic_id;
   base::Offset high_watermark;
+  bool leads = false;
   bool leads_mirror = false;
 };
 
@@ -108,7 +110,8 @@ io::IoResult<void> LogTruncator::carry_out(const Truncation& cut,
 
 // The log is emptied at an offset that recovery would also choose, so a crash leaves it empty there
 // or at the new local start offset.
-io::IoResult<void> LogTruncator::start_at(const LogBase& from) const {
+io::IoResult<void> LogTruncator::start_at(LogBase from) const {
+  if (leads) mark_inherited(from.producers);
   const base::Offset start = std::min(log.durable_start(), from.start);
   if (log.end_offset() > base::Offset(0)) {
     if (auto emptied = carry_out({.to = start, .empties = true}); !emptied) return emptied;
@@ -169,6 +172,7 @@ Followed Partition::run_truncation(const TruncationRequest& request) {
     bounds_before_cut_ = locked.bounds();
     truncator.emplace(LogTruncator{*log_, *directory_, services_, name(), topic_id(),
                                    state_.high_watermark(),
+                                   state_.is_named_leader(request.leader_epoch),
                                    state_.as<ReplicaState::LeadingMirror>() != nullptr});
     if (state_.leadership()) {
       waiters_.take(locked.later.woken, wire::ErrorCode::kNotLeaderOrFollower,

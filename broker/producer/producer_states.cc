@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "broker/producer/inherited.h"
 #include "common/base/check.h"
 
 namespace broker {
@@ -58,6 +59,25 @@ bool is_beyond(const ProducerEntry& entry, const record::BatchView& batch) {
   return (ahead & 0x7fffffffu) < 0x40000000u;
 }
 
+bool is_inherited(const ProducerEntry& entry) {
+  return entry.coordinator_epoch == kInheritedCoordinatorEpoch;
+}
+
+// The first batch of a transaction is verified with the coordinator, which fences zombies.
+bool defers_to_coordinator(const ProducerEntry& entry) {
+  return is_inherited(entry) && !entry.current_txn_first_offset;
+}
+
+// The producer either starts again in any epoch, or continues exactly where the entry ends.
+ProducerVerdict check_inherited(const ProducerEntry& entry, const record::BatchView& batch) {
+  if (batch.is_control() || batch.base_sequence() == 0) return {};
+  auto error = sequence_error(entry, batch);
+  if (error.empty()) return {};
+  auto verdict = refuse(ErrorCode::kOutOfOrderSequenceNumber, std::move(error));
+  verdict.gap = true;
+  return verdict;
+}
+
 }  // namespace
 
 std::int32_t ProducerBatch::first_sequence() const {
@@ -105,6 +125,8 @@ ProducerVerdict ProducerStates::check(const record::BatchView& batch, AppendOrig
     return {.gap = origin == AppendOrigin::kClient && batch.base_sequence() > 0};
   }
   const ProducerEntry& entry = at->second.entry;
+  if (batch.is_transactional() && defers_to_coordinator(entry))
+    return check_inherited(entry, batch);
   if (origin == AppendOrigin::kClient) {
     if (const ProducerBatch* known = find_duplicate(entry, batch)) {
       ProducerVerdict verdict;
@@ -136,7 +158,7 @@ ProducerVerdict ProducerStates::check_marker(base::ProducerId producer_id,
                                              std::int32_t coordinator_epoch,
                                              int transaction_version) const {
   const ProducerEntry* entry = find(producer_id);
-  if (entry == nullptr) return {};
+  if (entry == nullptr || defers_to_coordinator(*entry)) return {};
   // From transaction version 2 on the coordinator raises the epoch before the marker; an equal
   // epoch can then only be a marker that is sent again.
   const bool sent_again =
@@ -178,6 +200,10 @@ std::optional<CompletedTxn> ProducerStates::apply(const record::BatchView& batch
 
 void ProducerStates::apply_data(Slot& slot, const record::BatchView& batch) {
   ProducerEntry& entry = slot.entry;
+  if (batch.is_transactional() && defers_to_coordinator(entry)) {
+    entry.clear_batches();
+    entry.coordinator_epoch = -1;
+  }
   if (entry.producer_epoch != batch.producer_epoch()) {
     entry.clear_batches();
     entry.producer_epoch = batch.producer_epoch();
@@ -194,11 +220,13 @@ void ProducerStates::apply_data(Slot& slot, const record::BatchView& batch) {
 std::optional<CompletedTxn> ProducerStates::apply_marker(Slot& slot, const record::BatchView& batch,
                                                          const record::EndTxnMarker& marker) {
   ProducerEntry& entry = slot.entry;
+  // A marker in the same epoch keeps the sequences, so the entry remains inherited.
+  if (!is_inherited(entry) || entry.producer_epoch != batch.producer_epoch())
+    entry.coordinator_epoch = marker.coordinator_epoch;
   if (entry.producer_epoch != batch.producer_epoch()) {
     entry.clear_batches();
     entry.producer_epoch = batch.producer_epoch();
   }
-  entry.coordinator_epoch = marker.coordinator_epoch;
   entry.last_timestamp = batch.max_timestamp();
   if (!entry.current_txn_first_offset) return std::nullopt;
   CompletedTxn completed{.producer_id = entry.producer_id,

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/producer/inherited.h"
 #include "broker/producer/log_snapshot.h"
 #include "broker/producer/producer_states.h"
 #include "common/base/crc32c.h"
@@ -127,6 +128,13 @@ base::Bytes encode_log_snapshot(const ProducerStates& producers, bool is_tiered)
   base::store_be(content.data() + kCount, static_cast<std::int32_t>(count));
   base::store_be(content.data() + kCrc, base::crc32c(base::BytesView(content).subspan(kCount)));
   return content;
+}
+
+void mark_inherited(base::Bytes& snapshot) {
+  if (snapshot.empty()) return;
+  for (std::size_t at = kEntries; at < snapshot.size(); at += kEntrySize)
+    base::store_be(snapshot.data() + at + kCoordinatorEpoch, kInheritedCoordinatorEpoch);
+  base::store_be(snapshot.data() + kCrc, base::crc32c(base::BytesView(snapshot).subspan(kCount)));
 }
 
 base::Bytes ProducerStates::encode_snapshot() const { return encode_log_snapshot(*this, false); }

@@ -1,4 +1,6 @@
 // DescribeProducers, version 0 (KIP-664): the idempotent producers that a partition remembers.
+#include <algorithm>
+
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
 #include "broker/hosting/partition_table.h"
@@ -27,7 +29,7 @@ void describe_producers(Context& context, const wire::DescribeProducersRequest& 
           state.producer_epoch = entry.producer_epoch.value();
           state.last_sequence = entry.last_sequence();
           state.last_timestamp = entry.last_timestamp;
-          state.coordinator_epoch = entry.coordinator_epoch;
+          state.coordinator_epoch = std::max(entry.coordinator_epoch, -1);
           if (entry.current_txn_first_offset) {
             state.current_txn_start_offset = entry.current_txn_first_offset->value();
           }
