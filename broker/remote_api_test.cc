@@ -178,6 +178,7 @@ TEST_F(RemoteApi, ReportsADamagedManifest) {
   };
   flip();
   restart_cold();
+  world.run_for(11s);  // A restarted leader first waits for its manifest.
   EXPECT_EQ(fetch_from({"t"}, {}).partitions, Texts{"KAFKA_STORAGE_ERROR"});
   flip();
   EXPECT_EQ(fetch_from({"t"}, {.max_wait_ms = 60'000}).partitions, Texts{"0"});
