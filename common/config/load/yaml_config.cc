@@ -194,6 +194,11 @@ bool has_meaning_when_empty(std::string_view key) {
   return key.ends_with("ssl.endpoint.identification.algorithm");
 }
 
+// A drill or a clone that ignored a misspelling of this key would take the prefix of production.
+bool resembles_read_only_key(std::string_view key) {
+  return did_you_mean(Resource::kBroker, key) == "moldau.s3.restore.read.only";
+}
+
 // Clients and scripts use such variables too. So a YAML file overrides them, and an unknown one is
 // not an error.
 void Loader::add_kafka_variables(const Environment& environment) {
@@ -202,7 +207,7 @@ void Loader::add_kafka_variables(const Environment& environment) {
     const auto key = key_of_kafka_variable(variable).transform(registered_name);
     if (!key || is_image_variable(variable, value)) continue;
     if (find(Resource::kBroker, *key) == nullptr &&
-        classify_foreign_key(*key, value) == Foreign::kUnknown) {
+        classify_foreign_key(*key, value) == Foreign::kUnknown && !resembles_read_only_key(*key)) {
       const auto near = did_you_mean(Resource::kBroker, *key);
       out_.ignore(variable, "ignored, because it is not a broker or controller setting" +
                                 (near ? "; did you mean " + std::string(*near) + "?" : ""));
@@ -230,8 +235,9 @@ void Loader::add_own_variables(const Environment& environment) {
     const auto key = key_of_own_variable(variable).transform(registered_name);
     if (!key) continue;
     // A name with single underscores may belong to another program.
-    const bool is_doubtful =
-        !variable.contains("__") && key->contains('.') && find(Resource::kBroker, *key) == nullptr;
+    const bool is_doubtful = !variable.contains("__") && key->contains('.') &&
+                             find(Resource::kBroker, *key) == nullptr &&
+                             !resembles_read_only_key(*key);
     if (const auto near = is_doubtful ? did_you_mean(Resource::kBroker, *key) : std::nullopt) {
       note(variable, "ignored; did you mean " + std::string(*near) + "?");
     } else {

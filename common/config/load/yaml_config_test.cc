@@ -129,5 +129,13 @@ TEST(YamlConfig, Environment) {
             "");
 }
 
+// Goal: a drill whose setting is misspelled does not start as a real restore.
+TEST(YamlConfig, MisspelledReadOnlyIsRefused) {
+  for (const char* name : {"MOLDAU_S3_RESTORE_READONLY", "KAFKA_MOLDAU_S3_RESTORE_READONLY"})
+    EXPECT_TRUE(errors({.environment = {{name, "true"}}}).contains("restore.read.only?")) << name;
+  EXPECT_EQ(errors({.environment = {{"MOLDAU_S3_RESTORE_READ_ONLY", "true"}}}), "");
+  EXPECT_EQ(errors({.environment = {{"MOLDAU_S3_RESTORE_FORSE", "true"}}}), "");
+}
+
 }  // namespace
 }  // namespace config
