@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from harness import link
+from harness.checks import equal
 from harness.cluster import Commands
 from harness.minio import Minio, TieredSites
 from harness.node import Moldau, MoldauNode, Settings
@@ -67,6 +68,13 @@ def reported(commands: Commands, **fields: object) -> list[dict[str, Any]]:
     """Returns the unacknowledged losses that have these fields."""
     listed = run([commands.program, "loss", "list", "--json", "--brokers", commands.bootstrap], ok=False)
     return [loss for loss in json.loads(listed.out)["losses"] if fields.items() <= loss.items()]
+
+
+def acknowledge_only(commands: Commands, saying: str) -> None:
+    """Acknowledges the cluster's only loss, which must have these words."""
+    losses = reported(commands)
+    equal([saying in loss["message"] for loss in losses], [True], f"the losses {losses}")
+    commands.run("loss", "acknowledge", "--all")
 
 
 def restore(sites: TieredSites, minio: Minio, settings: Settings | None = None) -> tuple[Moldau, Commands]:

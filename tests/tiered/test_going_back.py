@@ -11,6 +11,7 @@ from harness.checks import equal
 from harness.minio import TieredSites
 from harness.process import start_together
 from harness.suite import Suite
+from tiered.backups import acknowledge_only, await_backup
 from tiered.prompt_nodes import PROMPT_MOLDAU
 from tiered.raw_topic import WAIT
 from tiered.test_outage import TIERED, Events, Reader, losses, value_at
@@ -20,7 +21,8 @@ def volumes_return_to_a_snapshot(was_stopped: bool, sites: TieredSites) -> None:
     """A producer is waiting when the node returns, and is much faster than the bucket."""
     minio = sites.start_minio()
     proxy = sites.start_proxy(minio)
-    node = sites.new_moldau({**PROMPT_MOLDAU, **minio.settings(through=proxy), "moldau.s3.owner.timeout.ms": "6000"})
+    node = sites.new_moldau({**PROMPT_MOLDAU, **minio.settings(through=proxy), "moldau.s3.owner.timeout.ms": "6000",
+                             "moldau.s3.backup.interval.ms": "100"})
     node.start()
     events = Events(sites.commands(node.bootstrap), "events", *TIERED)
     events.write(100)
@@ -31,6 +33,7 @@ def volumes_return_to_a_snapshot(was_stopped: bool, sites: TieredSites) -> None:
     node.start()
     events.write(900)
     events.await_upload()
+    await_backup(node)
     node.kill()
     shutil.rmtree(node.data)
     shutil.move(snapshot, node.data)
@@ -46,7 +49,7 @@ def volumes_return_to_a_snapshot(was_stopped: bool, sites: TieredSites) -> None:
     proxy.set()
     events.end += 1
     Reader(node.bootstrap, events=0).read(events)
-    equal(losses(events.commands), [], "the losses")
+    acknowledge_only(events.commands, "is older than")
 
 
 def failback_copies_the_difference(sites: TieredSites) -> None:

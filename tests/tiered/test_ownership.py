@@ -12,7 +12,7 @@ from harness.node import Moldau
 from harness.s3_proxy import FaultProxy
 from harness.suite import Suite
 from harness.wait import until, until_equal
-from tiered.backups import TIERED, await_bucket, consume, lines, lose, new_node, reported, restore
+from tiered.backups import TIERED, acknowledge_only, await_bucket, consume, lines, lose, new_node, reported, restore
 from tiered.prefixes import fill
 from tiered.raw_topic import EARLIEST_LOCAL, RawTopic
 from tiered.test_outage import findings
@@ -116,6 +116,7 @@ def superseded_owner_comes_back(sites: TieredSites) -> None:
     follow_advice(sites, production, "bucket-not-owned", "moldau.s3.take.over.generation")
     fill(sites, production, 20, 30)
     check_records(sites, production, lines(0, 30))
+    acknowledge_only(sites.commands(production.bootstrap), "has taken the prefix")
     await_healthy(sites, production)
     await_finding(sites, other, "bucket-not-owned", "generation 3")
     # The forgotten config must not take the prefix from a later owner.
@@ -152,6 +153,7 @@ def clone_only_reads(was_stopped: bool, sites: TieredSites) -> None:
     fill(sites, clone, 20, 30)
     check_records(sites, clone, lines(0, 10) + lines(100, 110) + lines(20, 30))
     check_records(sites, production, lines(0, 30))
+    acknowledge_only(sites.commands(clone.bootstrap), "has taken the prefix")
     for node in clone, production:
         await_healthy(sites, node)
 
@@ -192,7 +194,7 @@ def records_of_another_copy_are_reported(sites: TieredSites) -> None:
     first.stop()
     second.start()
     await_finding(sites, second, "records-lost")
-    loss, = reported(sites.commands(second.bootstrap))
+    loss, = reported(sites.commands(second.bootstrap), kind="application")
     check("Another copy" in loss["message"], str(loss))
     fill(sites, second, 20, 30)
     check_records(sites, second, lines(0, 30))

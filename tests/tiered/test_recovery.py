@@ -147,6 +147,7 @@ def controllers_forget_the_topic(procedure: Procedure, site: TieredSite) -> None
     before = datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds")
     procedure.run(cluster)
     await_ready(cluster)
+    until("the difference is reported", WAIT, lambda: "has the topic orders" in str(cluster.losses()))
     restored = cluster.attempt("topic", "restore", "orders", "--time", before)
     check("offsets from 3" in restored.stdout + restored.stderr, f"later records should count as missing: {restored}")
     cluster.moldau("loss", "acknowledge", "--all")
@@ -165,7 +166,11 @@ def follow(heading: str, test: Callable[..., None], sites: TieredSites) -> None:
     kept = cluster.consume("orders")
     cluster.move_to_bucket("orders")
     equal(cluster.consume("orders"), kept, "the records in the bucket")
-    equal(cluster.losses(), [], "the losses")
+    if heading == CONTROLLERS and test is not lose_all_disks:
+        for loss in cluster.losses():
+            check("is older than its backup" in loss["message"], str(loss))
+    else:
+        equal(cluster.losses(), [], "the losses")
 
 
 def damaged_batch_is_uploaded(sites: TieredSites) -> None:

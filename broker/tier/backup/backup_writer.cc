@@ -5,10 +5,13 @@
 #include <vector>
 
 #include "broker/tier/backup/leader_offsets.h"
+#include "broker/tier/backup/newer_backups.h"
+#include "broker/tier/backup/prefix_history.h"
 #include "broker/tier/core/backup_defaults.h"
 #include "broker/tier/core/connect_tables.h"
 #include "common/admin/groups.h"
 #include "common/admin/share_groups.h"
+#include "common/base/level.h"
 #include "common/io/task_scope.h"
 #include "common/meta/apply.h"
 
@@ -71,6 +74,20 @@ Try<void> check_coordinators_are_stable(const meta::Image& before, const meta::I
   return {};
 }
 
+void add_settings(const Node& node, const meta::Image& image, const meta::Bucket& bucket,
+                  proto::Backup& backup) {
+  for (const auto& [key, value] : topic_defaults(image, node.broker_id, node.config.given)) {
+    auto* entry = backup.add_topic_defaults();
+    entry->set_key(key);
+    entry->set_value(value);
+  }
+  backup.set_ends_restore(bucket.is_restoring());
+  backup.set_mark(backup_mark(bucket));
+  backup.set_first_generation(generations_of(bucket, false).back().generation);
+  backup.set_backup_retention_ms(node.config.tier->backup_retention_ms);
+  backup.set_deleted_retention_ms(node.config.tier->deleted_retention_ms);
+}
+
 }  // namespace
 
 void BackupWriter::forget() {
@@ -112,26 +129,27 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
   const meta::ImagePtr image = node.image();
   co_await add_progress(calls_.client(), image, progress_by_partition(*previous), backup.get());
   const base::WallMs time_ms = node.clock.wall_ms();
-  for (const auto& [key, value] : topic_defaults(*image, node.broker_id, node.config.given)) {
-    auto* entry = backup->add_topic_defaults();
-    entry->set_key(key);
-    entry->set_value(value);
-  }
-  backup->set_ends_restore(bucket.is_restoring());
+  add_settings(node, *image, bucket, *backup);
+  meta::Bucket next = bucket;
+  if (!bucket.is_restoring() && image->level() >= base::kLossLevel) raise_backup_mark(next);
 
   auto encode = [=, must_write = !is_previous_newest_]() -> Try<std::string> {
     backup->MergeFrom(backup_of(*image));
     keep_earlier_groups(lacks_groups ? *previous : proto::Backup::default_instance(), *backup);
     if (const auto why = why_too_large(*backup)) return try_later(*why);
-    const std::string message = backup->SerializeAsString();
-    return must_write || message != previous->SerializeAsString() ? encode_backup(message) : "";
+    const bool has_changed = backup->SerializeAsString() != previous->SerializeAsString();
+    if (has_changed) backup->set_mark(backup_mark(next));
+    return must_write || has_changed ? encode_backup(backup->SerializeAsString()) : "";
   };
   auto bytes = co_await io::run_blocking(calls_.home(), std::move(encode));
   if (!bytes) co_return std::unexpected(bytes.error());
   if (!bytes->empty()) {
     outcome.written_size = bytes->size();
     // The name has the time at which the reads ended, and the role may have moved during them.
-    good = co_await calls_.confirm_backup_broker(bucket);
+    proto::AlterBucketRequest request;
+    request.set_as_backup_broker(true);
+    if (backup->mark() != backup_mark(bucket)) *request.mutable_next() = meta::record_of(next);
+    good = co_await calls_.alter(bucket, std::move(request));
     if (good) good = co_await write(bucket.generation, time_ms, std::move(*bytes));
     if (!good) co_return std::unexpected(good.error());
   }
@@ -194,7 +212,18 @@ io::Task<Try<void>> BackupWriter::add_groups(meta::ImagePtr image, proto::Backup
 
 io::Task<Try<void>> BackupWriter::add_tables(meta::ImagePtr image, proto::Backup* backup) {
   client::FirstError errors;
-  for (const std::string& name : calls_.config().backup_topics) {
+  std::vector<std::string> names = calls_.config().backup_topics;
+  // A restored cluster goes on with the old cluster's topics until it has a list of its own.
+  if (image->bucket()->restore_stage != meta::RestoreStage::kNone &&
+      !calls_.node().config.given.contains("moldau.s3.backup.topics")) {
+    for (const proto::BackupTable& table : previous_->tables()) {
+      const meta::Topic* topic = image->topic(meta::from_proto(table.topic_id()));
+      if (topic != nullptr && std::ranges::count(names, topic->name) == 0 &&
+          !connect_topics_.contains(topic->id) && !is_of_connect(table))
+        names.push_back(topic->name);
+    }
+  }
+  for (const std::string& name : names) {
     const meta::TopicPtr topic = image->topic_ptr(name);
     if (topic == nullptr || topic->is_internal || topic->is_tiered()) continue;
     if (auto added = co_await add_table(topic, backup); !added) errors.add(added.error());
@@ -204,8 +233,7 @@ io::Task<Try<void>> BackupWriter::add_tables(meta::ImagePtr image, proto::Backup
   std::size_t size = 0;
   for (const base::Uuid& id : connect_topics_) {
     const meta::TopicPtr topic = image->topic_ptr(id);
-    if (topic->is_tiered() || std::ranges::count(calls_.config().backup_topics, topic->name) > 0)
-      continue;
+    if (topic->is_tiered() || std::ranges::count(names, topic->name) > 0) continue;
     if (auto added = co_await add_table(topic, backup); !added) errors.add(added.error());
     const proto::BackupTable* table = find_table(*backup, id);
     if (table == nullptr) continue;
@@ -307,7 +335,8 @@ io::Task<Try<void>> BackupWriter::thin_out() {
   const base::WallMs now_ms = calls_.node().clock.wall_ms();
   for (const BackupName& name : backups_to_delete(*names, now_ms, config.backup_retention_ms))
     keys.push_back(backup_key(config.prefix, name));
-  if (keys.empty() || !ownership_.may_write()) co_return Try<void>();
+  if (keys.empty() || !ownership_.may_write() || ownership_.holds_deletions())
+    co_return Try<void>();
   co_return co_await calls_.remove(std::move(keys));
 }
 

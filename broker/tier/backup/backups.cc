@@ -110,6 +110,7 @@ Backups::Backups(Node& node, io::ObjectStore& store, base::Random random)
         node_.reactors[0]->executor.post(scope_.guard([this] { running_->keeper_pause.wake(); }));
       }) {
   ownership_.set_read_only(node.config.tier->restore_read_only);
+  ownership_.hold_deletions(true);
   ownership_.on_granted([this] {
     if (running_ == nullptr) return;
     running_->probe_pause.wake();
@@ -174,6 +175,7 @@ void Backups::on_change(const meta::Delta& delta) {
   }
   const bool has_news = delta.bucket_changed || delta.features_changed;
   if (has_news || node_.restoring) follow_record(after);
+  running_->keeper.update_hold();
   if (has_news) running_->keeper_pause.wake();
   if (has_news) running_->session_pause.wake();
   if (has_news || !delta.brokers.empty()) running_->work_pause.wake();

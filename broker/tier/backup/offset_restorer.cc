@@ -8,6 +8,7 @@
 
 #include "broker/tier/backup/restored_ends.h"
 #include "broker/tier/backup/tables.h"
+#include "broker/tier/core/backup_comparison.h"
 #include "common/admin/share_groups.h"
 #include "common/base/return_if_error.h"
 #include "common/io/task_scope.h"
@@ -65,6 +66,7 @@ OffsetRestorer::OffsetRestorer(BucketCalls& calls, const BackupName& name, proto
       reached_(name),
       facts_{.backup_time = text::format_when(name.time_ms),
              .offsets_time = text::format_when(name.time_ms)} {
+  facts_.failures = report_settings(rewind_->backup(), calls_.config());
   const meta::ImagePtr image = calls_.node().image();
   for (const auto& topic : rewind_->backup().metadata().topics()) {
     const base::Uuid id = meta::from_proto(topic.topic_id());
@@ -79,20 +81,25 @@ OffsetRestorer::OffsetRestorer(BucketCalls& calls, const BackupName& name, proto
 }
 
 io::Task<Try<void>> OffsetRestorer::run(meta::Bucket bucket) {
+  const base::WallMs until_ms = bucket.ancestors.empty() ? 0 : bucket.ancestors.front().until_ms;
+  facts_.restore_time = text::format_when(until_ms == 0 ? bucket.restored_ms
+                                                        : std::min(until_ms, bucket.restored_ms));
   CO_RETURN_IF_ERROR(co_await go_back(bucket));
   CO_RETURN_IF_ERROR(co_await write_tables(bucket));
   CO_RETURN_IF_ERROR(co_await commit_groups(bucket));
   co_return report();
 }
 
-// The offsets of an earlier generation belong to other records. A backup that cannot be read is
+// The offsets of another cluster belong to other records. A backup that cannot be read is
 // passed over, which only makes consumers repeat more.
 io::Task<Try<void>> OffsetRestorer::go_back(meta::Bucket bucket) {
   if (!rewind_->wants_earlier() || !calls_.config().restore_rewind) co_return Try<void>();
   const auto names = co_await calls_.list_backups(kListedBackupsMax);
   CO_RETURN_IF_ERROR(names);
   for (const BackupName& name : *names) {
-    if (name.generation != reached_.generation || name >= reached_) continue;
+    if (name >= reached_ || (name.generation != reached_.generation &&
+                             !continues_generation(rewind_->backup(), name.generation)))
+      continue;
     auto read = co_await calls_.read_backup(backup_key(bucket.prefix, name));
     if (!read && !co_await patience_.has_ended(bucket)) co_return std::unexpected(read.error());
     reached_ = name;
@@ -136,7 +143,8 @@ io::Task<Try<void>> OffsetRestorer::restore_table(meta::Bucket bucket,
   if (topic == nullptr) co_return Try<void>();
   meta::Loss loss{
       .kind = meta::LossKind::kNotRestored, .topic = topic->name, .topic_id = topic->id};
-  const std::string advice = " Correct the cause, and restore again to " + facts_.backup_time + ".";
+  const std::string advice =
+      " Correct the cause, and restore again to " + facts_.restore_time + ".";
   auto written = co_await write_table(calls_, bucket, topic, table, -1);
   if (written) {
     patience_.on_progress();

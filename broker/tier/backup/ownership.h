@@ -37,6 +37,9 @@ class Ownership {
   // Returns whether the broker has read back what it wrote, so that local copies may be freed.
   bool may_free() const { return read_back_ == ReadBack::kWorks; }
   bool is_read_denied() const { return read_back_ == ReadBack::kDenied; }
+  // Returns whether total retention and deletions wait, because the bucket has or may have a newer
+  // state than the cluster.
+  bool holds_deletions() const { return holds_deletions_; }
   // Returns the cluster's generation under the prefix, or 0 before it has one.
   std::int64_t generation() const { return generation_; }
   // Returns why may_write() is false, or an empty text if it is true.
@@ -64,6 +67,7 @@ class Ownership {
   }
   void set_read_only(bool is_read_only) { is_read_only_ = is_read_only; }
   void set_bucket_failing(bool is_failing) { is_bucket_failing_ = is_failing; }
+  void hold_deletions(bool holds) { holds_deletions_ = holds; }
   void set_read_back(ReadBack read_back) { read_back_ = read_back; }
   void grant(base::Instant until) {
     const bool was_granted = may_write();
@@ -92,6 +96,7 @@ class Ownership {
   std::atomic<bool> may_read_{false};
   std::atomic<bool> is_read_only_{false};
   std::atomic<bool> is_bucket_failing_{false};
+  std::atomic<bool> holds_deletions_{false};
   std::atomic<ReadBack> read_back_{ReadBack::kWorks};
   std::atomic<std::int64_t> generation_{0};
   std::vector<std::function<void()>> listeners_;

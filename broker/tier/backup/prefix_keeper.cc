@@ -7,7 +7,10 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/membership/loss_reports.h"
+#include "broker/tier/backup/newer_backups.h"
 #include "broker/tier/backup/prefix_moves.h"
+#include "broker/tier/core/backup_comparison.h"
 #include "common/base/level.h"
 #include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
@@ -61,6 +64,10 @@ io::Task<Try<base::Duration>> PrefixKeeper::step() {
   is_waiting_ = false;
   const Try<void> good = co_await advance(calls_.node().image());
   ownership_.set_bucket_failing(!good && good.error().code == kBucketRequestFailed);
+  if (good) succeeded_at_ = calls_.client().now();
+  is_in_outage_ = !good && (ownership_.is_bucket_failing() || !good.error().retriable) &&
+                  calls_.client().now() - succeeded_at_ >= calls_.owner_timeout() / 3;
+  update_hold();
   if (good) {
     if (!ownership_.may_write()) store_.refuse_waiting(ownership_.problem());
     co_return is_waiting_ ? calls_.owner_timeout() / kLooksPerTimeout : confirmation_interval();
@@ -76,6 +83,21 @@ io::Task<Try<base::Duration>> PrefixKeeper::step() {
   }
   store_.refuse_waiting(why);
   co_return std::unexpected(good.error());
+}
+
+// The first member has compared the metadata with the newest backup. During an outage, nothing
+// tells a snapshot from a restart on other machines, whose disks need retention.
+void PrefixKeeper::update_hold() {
+  const Node& node = calls_.node();
+  const meta::ImagePtr image = node.image();
+  const meta::Bucket* bucket = image->bucket();
+  const bool is_joining = bucket != nullptr && bucket->generation > 0 && !bucket->superseded &&
+                          bucket->access == meta::BucketAccess::kOwner &&
+                          !session_.is_member(*bucket);
+  const auto holds = [](const meta::Loss& loss) { return holds_deletions(loss); };
+  ownership_.hold_deletions((is_joining && !is_in_outage_) ||
+                            std::ranges::any_of(node.loss_reports->unrecorded(), holds) ||
+                            holds_deletions(*node.image()));
 }
 
 // Writes get their own lease, so this only decides how soon an idle broker reports a successor.
@@ -154,6 +176,7 @@ io::Task<Try<void>> PrefixKeeper::record_location(meta::ImagePtr image) {
     }
     if (former->restore_stage == RestoreStage::kDone) next.restore_stage = RestoreStage::kDone;
   }
+  if (former) next.restored_ms = backup_mark(*former);
   next.owner_id = former ? former->owner_id : base::Uuid::random(calls_.client().random());
   if (should_begin_restore(*image, config)) next.restore_stage = RestoreStage::kRequested;
   if (next.is_restoring() && config.restore_read_only && image->level() >= base::kLossLevel)
@@ -202,6 +225,7 @@ io::Task<Try<void>> PrefixKeeper::join(meta::ImagePtr image) {
   if (!owners->is_owner()) co_return co_await on_not_owner(image, std::move(*owners));
   if (!has_sessions) {
     if (!owners->sessions.empty()) co_return co_await become_clone(image);
+    CO_RETURN_IF_ERROR(co_await report_newer_backups(calls_, bucket, bucket.generation));
     session_.assume(bucket);
     co_return co_await confirm(image);
   }

@@ -38,6 +38,8 @@ class PrefixKeeper {
   bool is_waiting() const { return is_waiting_; }
   // Returns whether the cluster has the prefix by this metadata, and this process is a member.
   bool is_member(const meta::Image& image) const;
+  // Sets Ownership::holds_deletions(). Call it for each change of the metadata.
+  void update_hold();
   // Writes this broker's share of the heartbeats, and never ends.
   io::Task<void> keep_beating();
 
@@ -61,6 +63,8 @@ class PrefixKeeper {
   PrefixClaim claim_;
   std::optional<OwnerName> confirmed_;  // The broker writes heartbeats while this is set.
   std::optional<Heartbeat> written_;    // It is the last heartbeat, unless that has failed.
+  base::Instant succeeded_at_ = calls_.client().now();
+  bool is_in_outage_ = false;
   int beats_under_way_ = 0;
   bool is_waiting_ = false;
   // A process that has agreed with the metadata never changes the location back, or brokers would

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/tier/backup/newer_backups.h"
 #include "broker/tier/backup/prefix_history.h"
 #include "common/base/level.h"
 #include "common/base/mutant.h"
@@ -22,7 +23,8 @@ std::string describe_lost_prefix(const BucketCalls& calls, const meta::Bucket& b
                               ", so this cluster never writes there again by itself.";
   if (owner == nullptr) return why;
   return why +
-         " If it should have the prefix instead, restart a broker with "
+         " Taking the prefix leaves the other cluster's records behind, whereas a restore keeps "
+         "them. To take it, restart a broker with "
          "moldau.s3.take.over.generation=" +
          std::to_string(owner->name.generation) + ".";
 }
@@ -98,6 +100,7 @@ io::Task<Try<void>> take_prefix_back(BucketCalls& calls, PrefixClaim& claim, met
   using enum PrefixClaim::Mode;
   const auto generation = co_await claim.take(bucket.owner_id, is_told ? kFromAnyone : kIfStopped);
   CO_RETURN_IF_ERROR(generation);
+  CO_RETURN_IF_ERROR(co_await report_newer_backups(calls, bucket, *generation - 1));
   if (MUTANT("tier-way-back-forgets-generation")) next.ancestors.clear();
   next.generation = *generation;
   next.restored_ms = calls.node().clock.wall_ms();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/membership/loss_reports.h"
+#include "broker/tier/backup/newer_backups.h"
 #include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
 #include "common/text/when.h"
@@ -51,6 +52,7 @@ io::Task<Try<PrefixSession::Joining>> PrefixSession::join(meta::Bucket bucket, O
     if (!is_in_place) good = co_await watch_.outwait(owner);
     // The object's time then separates the uploads of the former session from this one's.
     if (!is_in_place && good) good = co_await begin(bucket, newest, *heartbeat);
+    if (good) good = co_await report_newer_backups(calls_, bucket, bucket.generation);
     if (good) good = co_await admit_others(std::move(bucket));
     CO_RETURN_IF_ERROR(good);
     co_return Joining::kWaiting;

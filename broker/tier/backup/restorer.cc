@@ -79,6 +79,13 @@ io::Task<Try<void>> Restorer::take_over(meta::Bucket bucket) {
   request.set_former_producer_id_range(backup_.producer_id_range());
   auto good = co_await calls_.alter(bucket, std::move(request));
   if (!good) co_return good;
+  if (config.restore->time_ms > next.restored_ms) {
+    calls_.node().diag.warn(
+        "restore",
+        "the time of moldau.s3.restore is in the future, so the latest state is restored",
+        {{"now", text::format_when(next.restored_ms)},
+         {"hint", "a time without a zone is in UTC"}});
+  }
   calls_.node().diag.info(
       "restore", is_drill ? "the drill reads the prefix" : "the cluster has taken over the prefix",
       {{"location", calls_.location()},

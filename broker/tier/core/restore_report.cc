@@ -7,7 +7,9 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/tier/core/backup_comparison.h"
 #include "broker/tier/core/backup_defaults.h"
+#include "broker/tier/core/connect_tables.h"
 #include "common/base/mutant.h"
 #include "common/meta/apply.h"
 
@@ -86,7 +88,8 @@ class RestoreReporter {
         "The cluster was restored from " + the_backup() +
         ". Later topics and partitions are missing with their records, and so are later changes of "
         "configs, users and ACLs. Set the offsets of groups that began later, because they have "
-        "none.";
+        "none. To repeat this restore, use moldau.s3.restore=" +
+        facts_.restore_time + ".";
     if (!has_defaults(backup_)) {
       message +=
           " This backup does not tell the retention that topics inherited from the brokers' files, "
@@ -109,7 +112,8 @@ class RestoreReporter {
                        ", and later ones cannot be counted.";
     if (missing.copied > 0) {
       text += " The bucket had " + std::to_string(missing.copied) +
-              " of them then. If this is a copy of it, complete the copy and restore again.";
+              " of them then. If this is a copy of it, complete the copy and restore again to " +
+              facts_.restore_time + ".";
     }
     return text;
   }
@@ -270,6 +274,35 @@ class RestoreReporter {
 };
 
 }  // namespace
+
+std::vector<meta::Loss> report_settings(const proto::Backup& backup,
+                                        const config::TierConfig& config) {
+  std::vector<meta::Loss> losses;
+  const auto compare = [&](const std::string& key, std::int64_t former_ms, std::int64_t own_ms) {
+    if (former_ms <= own_ms) return;
+    losses.push_back(holding_loss("The old brokers had " + key + "=" + std::to_string(former_ms) +
+                                  ", and these have " + std::to_string(own_ms) +
+                                  ". Set it again to keep as much history."));
+  };
+  compare("moldau.s3.backup.retention.ms", backup.backup_retention_ms(),
+          config.backup_retention_ms);
+  compare("moldau.s3.deleted.retention.ms", backup.deleted_retention_ms(),
+          config.deleted_retention_ms);
+  std::string names;
+  for (const auto& topic : backup.metadata().topics()) {
+    const proto::BackupTable* table = find_table(backup, meta::from_proto(topic.topic_id()));
+    if (table != nullptr && std::ranges::count(config.backup_topics, topic.name()) == 0 &&
+        (!config.backup_connect || !is_of_connect(*table)))
+      names += (names.empty() ? "" : ", ") + topic.name();
+  }
+  if (!names.empty()) {
+    losses.push_back({.kind = LossKind::kNotRestored,
+                      .message = "To be sure that they stay in the backup, add these topics of the "
+                                 "old cluster's backup to moldau.s3.backup.topics: " +
+                                 names + "."});
+  }
+  return losses;
+}
 
 RestoreReport report_restore(const Rewind& rewind, const RestoreFacts& facts) {
   return RestoreReporter(rewind, facts).run();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/tier/core/rewind.h"
+#include "common/config/tier_config.h"
 #include "common/meta/tier/loss.h"
 
 namespace broker::tier {
@@ -21,6 +22,7 @@ inline constexpr std::size_t kInheritedLossesMax = 1000;
 
 struct RestoreFacts {
   std::string backup_time;
+  std::string restore_time;          // A restore to this time repeats this one.
   std::string offsets_time;          // It is empty if the offsets went back to the start.
   std::vector<meta::Loss> failures;  // The new cluster has not accepted these parts of the backup.
 };
@@ -29,6 +31,10 @@ struct RestoreReport {
   std::vector<meta::Loss> losses;
   std::vector<meta::Loss> only_logged;
 };
+
+// Returns the losses for the old brokers' settings that kept more in the bucket than `config` does.
+std::vector<meta::Loss> report_settings(const proto::Backup& backup,
+                                        const config::TierConfig& config);
 
 // `rewind` has placed its offsets.
 RestoreReport report_restore(const Rewind& rewind, const RestoreFacts& facts);

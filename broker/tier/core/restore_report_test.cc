@@ -56,6 +56,19 @@ TEST(RestoreReport, NamesApplications) {
                   .contains("Move back"));
 }
 
+// Goal: only the settings that now keep less are named.
+TEST(RestoreReport, NamesWeakerSettings) {
+  TestBackup saved = TestBackup().topic(1, {}).table(1, 0).topic(2, {}).table(2, 0);
+  saved.backup.set_backup_retention_ms(5);
+  saved.backup.set_deleted_retention_ms(9);
+  const auto losses = report_settings(
+      saved.backup,
+      {.deleted_retention_ms = 7, .backup_retention_ms = 7, .backup_topics = {"topic1"}});
+  ASSERT_EQ(losses.size(), 2U);
+  EXPECT_TRUE(losses[0].message.contains("deleted.retention.ms=9"));
+  EXPECT_TRUE(losses[1].message.ends_with(": topic2."));
+}
+
 // Goal: a large cluster leaves room in the metadata, and still shows its unexpected loss.
 TEST(RestoreReport, IsBounded) {
   TestBackup saved;

@@ -8,6 +8,7 @@
 
 #include "broker/hosting/hosting.h"
 #include "broker/partition/partition.h"
+#include "broker/tier/core/backup_comparison.h"
 #include "common/wire/msg/elect_leaders_request.h"
 #include "common/wire/msg/elect_leaders_response.h"
 #include "proto/loss_methods.h"
@@ -57,6 +58,7 @@ class TieredOperations : private TieredCluster {
       read_all(topic_);
     }
     if (!await_remote(topic_)) return;
+    acknowledge_older_state();
     await_no_garbage();
     read_all(topic_);
   }
@@ -66,6 +68,16 @@ class TieredOperations : private TieredCluster {
   broker::Partition::Bounds leader_bounds() {
     BrokerMachine* leader = leader_of(topic_);
     return leader != nullptr ? replica_on(*leader, topic_)->bounds() : broker::Partition::Bounds();
+  }
+  void acknowledge_older_state() {
+    proto::AcknowledgeLossesRequest request;
+    for (const auto& [id, loss] : watch.image().losses()) {
+      if (broker::tier::holds_deletions(*loss)) request.add_ids(id);
+    }
+    if (request.ids().empty()) return;
+    expect(has_gone_back_, "an older state is reported, although the metadata never went back");
+    call_until(*this, proto::methods::kAcknowledgeLosses, request.SerializeAsString(),
+               [](const meta::Image& image) { return !broker::tier::holds_deletions(image); });
   }
   void write_to_bucket() {
     write(topic_);
@@ -186,10 +198,12 @@ class TieredOperations : private TieredCluster {
     }
     write_to_bucket();
     if (!await_remote(later)) return;
+    world.run_for(std::chrono::seconds(12));  // The bucket gets a backup with the topic.
     stop_running();
     controller.crash(false);
     restore(controller.disk, backup);
     cluster.forget_leaders();
+    has_gone_back_ = true;
     controller.start();
     if (random.chance(1, 2)) {
       wipe_brokers();
@@ -206,6 +220,7 @@ class TieredOperations : private TieredCluster {
       return request.ids_size() > 0;
     });
     if (!is_reported) return;
+    expect(broker::tier::holds_deletions(watch.image()), "the older metadata is not reported");
     watch.on_deleted(later);
     call_until(*this, proto::methods::kAcknowledgeLosses, request.SerializeAsString(),
                [id = request.ids(0)](const meta::Image& image) {
@@ -244,6 +259,7 @@ class TieredOperations : private TieredCluster {
     controller.crash(false);
     restore(controller.disk, backup);
     cluster.forget_leaders();
+    has_gone_back_ = true;
     controller.start();
     start_all();
     settle(topic_);
@@ -334,6 +350,7 @@ class TieredOperations : private TieredCluster {
     for (const auto& broker : cluster.brokers) broker->crash(false);
     for (const auto& [disk, files] : snapshots) restore(*disk, files);
     cluster.forget_leaders();
+    has_gone_back_ = true;
     const bool is_down = random.chance(1, 3);
     const auto acknowledged =
         is_down ? forget_from(topic_, snapshot_end.value()) : history().by_offset();
@@ -352,6 +369,7 @@ class TieredOperations : private TieredCluster {
   const std::string topic_ = "operated";
   std::vector<std::unique_ptr<Writer>> producers_;
   int later_count_ = 0;
+  bool has_gone_back_ = false;
 };
 
 }  // namespace
