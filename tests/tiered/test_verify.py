@@ -56,11 +56,12 @@ def options_and_failures(sites: TieredSites) -> None:
     text = run(command).out
     for words in ("1 partition", "2 segments", "contents were not checked", "s3://moldau/prod/ has passed"):
         check(words in text, f"the output lacks {words!r}:\n{text}")
-    for misuse in (["--at", "soon"], ["--at", "1h", "--rebuild"], ["--with-holes"], ["--s3-provider", "tape"]):
+    for misuse in (["--at", "soon"], ["--at", "1h", "--rebuild"], ["--with-holes"], ["--s3-provider", "tape"],
+                   ["--at", "2200-01-01"]):
         equal(run([*command, *misuse], ok=False).status, 2, f"the exit status with {misuse}")
     equal(problems(sites, minio, "--at", "now"), [], "the problems of this time")
     equal(problems(sites, minio, "--at", "1h"), ["no-backup"], "the problems of an early time")
-    equal(problems(sites, minio, "--topic", "other*"), ["no-topic"], "the problems without a topic")
+    equal(problems(sites, minio, "--topic", "orders", "--topic", "other*"), ["no-topic"], "the problems of a typo")
     equal(problems(sites, minio, "--s3-bucket", "absent"), ["bucket-error"], "the problems without a bucket")
     log = keys_of(minio, ".log")[0]
     minio.put(log, minio.get(log)[:-1] + b"\xff")

@@ -80,6 +80,7 @@ class PrefixAudit {
   struct Topic {
     std::string name;
     std::size_t partition_count = 0;
+    bool is_left_over = false;  // Its folder exists, but only earlier backups have it.
   };
   struct Source {
     const BackupSummary* backup = nullptr;
@@ -184,8 +185,6 @@ class PrefixAudit {
   io::Task<void> note_omissions() {
     const BackupSummary* backup = sources_.front().backup;
     if (backup == nullptr) co_return;
-    if (options_.selects && backup->topics.empty())
-      add({Severity::kUnchecked, "no-topic", "The backup has no tiered topic of such a name."});
     if (backup->untiered_count > 0) {
       add({Severity::kNote, "untiered-topics",
            "Topics that are not tiered, and come back empty unless moldau.s3.backup.topics names "
@@ -207,11 +206,23 @@ class PrefixAudit {
     for (const std::string& folder : listing->folders) {
       const auto topic = parse_topic_folder(options_.prefix, folder);
       if (!topic || !selects(topic->topic) || backup->topics.contains(topic->topic_id)) continue;
+      if (const auto known = topics_.find(topic->topic_id); known != topics_.end())
+        known->second.is_left_over = true;
       add({.severity = Severity::kNote,
            .kind = "not-in-backup",
            .message = "The backup has no tiered topic for the folder " + folder +
                       ", so this restore leaves it out.",
            .topic = topic->topic});
+    }
+    for (const std::string& pattern : options_.patterns) {
+      const bool is_checked = std::ranges::any_of(topics_, [&](const auto& each) {
+        return options_.matches(pattern, each.second.name) &&
+               (backup->topics.contains(each.first) ||
+                (options_.rebuilds && each.second.is_left_over));
+      });
+      if (!is_checked)
+        add({Severity::kUnchecked, "no-topic",
+             "No tiered topic of the backup matches " + pattern + "."});
     }
   }
 
@@ -225,9 +236,20 @@ class PrefixAudit {
       if (topic != backup->topics.end() && index < topic->second.size())
         points[i].emplace(expected).copied = topic->second[index];
     }
+    // The restore of a deleted topic needs its manifests, so its last backup stands in for
+    // `latest`.
+    const auto last =
+        std::ranges::find_if(points, [](const auto& each) { return each.has_value(); });
+    const bool stands_in = options_.rebuilds && topics_[id].is_left_over && last != points.end();
+    if (stands_in) {
+      points[0] = *last;
+      points[0]->time_ms.reset();
+      points[0]->generations.front().until_ms = 0;
+    }
     const SegmentOrigin origin{topics_[id].name, id, static_cast<std::int32_t>(index)};
     PartitionResult result =
         co_await audit_partition(services_, options_, origin, std::move(points));
+    if (stands_in) result.outcomes[0] = {};
     const std::string name = origin.topic + "-" + std::to_string(index) + ": ";
     for (std::size_t i = 0; const Outcome& outcome : result.outcomes)
       report_.points[i++].outcome.worsen(outcome.state, name + outcome.reason);
@@ -248,7 +270,10 @@ class PrefixAudit {
   }
 
   bool selects(const std::string& topic) const {
-    return !options_.selects || options_.selects(topic);
+    return options_.patterns.empty() ||
+           std::ranges::any_of(options_.patterns, [&](const std::string& each) {
+             return options_.matches(each, topic);
+           });
   }
 
   // Notes leave half of the room to the other findings.

@@ -16,7 +16,7 @@ TEST(PrefixAudit, PassesAnIntactPrefix) {
   EXPECT_TRUE(prefix.report.has_passed);
   EXPECT_EQ(prefix.report.checked.bytes, prefix.manifest.totals().bytes);
   EXPECT_EQ(prefix.bucket.count(sim::SimBucket::Operation::kPut), 0U);
-  EXPECT_EQ(prefix.check({.selects = [](const std::string&) { return false; }}), "no-topic");
+  EXPECT_EQ(prefix.check({.patterns = {"t", "typo"}}), "no-topic");
   EXPECT_FALSE(prefix.report.has_passed);
 }
 

@@ -18,7 +18,9 @@ struct Options {
   std::string prefix;
   // Without it, `latest` decides the result, and the time of every backup is checked too.
   std::optional<config::RestorePoint> only;
-  std::function<bool(const std::string& topic)> selects;  // If it is empty, all topics are checked.
+  std::vector<std::string> patterns;  // If there are none, all topics are checked.
+  std::function<bool(const std::string& pattern, const std::string& topic)> matches =
+      std::equal_to<>();
   bool reads_all = false;
   bool rebuilds = false;       // `only` has no time then.
   bool accepts_holes = false;  // A rebuilt manifest may list holes.

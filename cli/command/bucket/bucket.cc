@@ -53,13 +53,15 @@ config::TierConfig bucket_config_of(const BucketVerifyOptions& options) {
 
 audit::Options audit_options_of(const BucketVerifyOptions& options) {
   audit::Options wanted = options.wanted;
-  if (!options.topics.empty())
-    wanted.selects = [&](const std::string& topic) { return matches_any(options.topics, topic); };
+  wanted.patterns = options.topics;
+  wanted.matches = [](const std::string& pattern, const std::string& topic) {
+    return matches_any({pattern}, topic);
+  };
   if (options.at) wanted.only.emplace();
   if (!options.at || options.at == "latest") return wanted;
   wanted.only->time_ms = text::parse_when(*options.at, Context::now());
-  if (!wanted.only->time_ms) {
-    throw usage_failure(fmt::format("--at {}: this is not a time", *options.at),
+  if (!wanted.only->time_ms || *wanted.only->time_ms > Context::now()) {
+    throw usage_failure(fmt::format("--at {}: this is not a time in the past", *options.at),
                         "give latest, a time such as 2026-03-01T12:00:00Z, or an age such as 2h");
   }
   if (wanted.rebuilds)
