@@ -53,7 +53,7 @@ void LossReports::close_gaps(const base::Uuid& topic_id, std::int32_t partition,
                              const std::function<bool(const meta::Loss&)>& is_closed) {
   const auto goes = [&](const meta::Loss& loss) {
     return loss.topic_id == topic_id && loss.partition == partition &&
-           loss.kind == meta::LossKind::kGap && !loss.is_acknowledged && is_closed(loss);
+           loss.kind == meta::LossKind::kGap && is_closed(loss);
   };
   const meta::ImagePtr image = services_.image();
   const base::Lock lock(mutex_);
@@ -71,7 +71,11 @@ std::vector<meta::Loss> LossReports::of(const base::Uuid& topic_id, std::int32_t
   std::erase_if(all, [&](const meta::Loss& loss) {
     return loss.topic_id != topic_id || loss.partition != partition;
   });
-  for (const meta::Loss* loss : meta::losses_of(*image, topic_id, partition)) all.push_back(*loss);
+  const base::Lock lock(mutex_);
+  for (const meta::Loss* loss : meta::losses_of(*image, topic_id, partition)) {
+    // A gap that is being withdrawn permits nothing.
+    if (!loss->is_acknowledged || !closed_.contains(loss->id)) all.push_back(*loss);
+  }
   return all;
 }
 
@@ -95,10 +99,7 @@ io::Task<void> LossReports::send() {
     {
       const base::Lock lock(mutex_);
       std::erase_if(waiting_, [&](const auto& loss) { return find_loss(*image, loss) != nullptr; });
-      std::erase_if(closed_, [&](std::int64_t id) {
-        const auto* loss = image->losses().find(id);
-        return loss == nullptr || (*loss)->is_acknowledged;
-      });
+      std::erase_if(closed_, [&](std::int64_t id) { return image->losses().find(id) == nullptr; });
       is_sending_ = !waiting_.empty() || !closed_.empty();
       if (!is_sending_) co_return;
       for (const meta::Loss& loss : waiting_) {

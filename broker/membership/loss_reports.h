@@ -38,7 +38,7 @@ class LossReports {
   bool record(meta::Loss loss);
   // Does the same, and returns whether somebody has acknowledged the loss.
   bool is_acknowledged(const meta::Loss& loss);
-  // Withdraws the partition's gaps that nobody has acknowledged and that `is_closed` selects.
+  // Withdraws the partition's gaps that `is_closed` selects, even if they are acknowledged.
   void close_gaps(const base::Uuid& topic_id, std::int32_t partition,
                   const std::function<bool(const meta::Loss&)>& is_closed);
   // Returns the partition's losses, including those for which record() returns true at once.

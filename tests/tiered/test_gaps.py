@@ -2,6 +2,8 @@
 
 import functools
 import json
+import time
+from pathlib import Path
 from typing import Any
 
 from harness import link
@@ -11,9 +13,10 @@ from harness.minio import Minio, TieredSites
 from harness.node import Moldau
 from harness.suite import Suite
 from harness.wait import until, until_equal
-from tiered.backups import await_backup, consume, lines, lose, new_node, output
+from tiered.backups import TIERED, await_backup, await_bucket, consume, lines, lose, new_node, output
 from tiered.prefixes import copy_prefix, fill, keys_of, problems
-from tiered.raw_topic import NOT_READY, RawTopic
+from tiered.raw_topic import EARLIEST_LOCAL, LATEST, NOT_READY, RawTopic, RawTransactions
+from tiered.test_undo import INCOMPLETE, missing, now, restore
 
 RETRIES = {"remote.log.manager.task.retry.backoff.ms": "50", "remote.log.manager.task.retry.backoff.max.ms": "200"}
 SWEEPS = {"moldau.s3.orphan.interval.ms": "200", "moldau.s3.orphan.grace.ms": "1", "moldau.s3.delete.grace.ms": "0",
@@ -158,7 +161,116 @@ def segment_is_missing(lost: int, with_manifests: bool, remedy: str, sites: Tier
     expect_records(sites, node, minio, lines(0, 30), 30)
 
 
+def await_remote(topic: RawTopic) -> None:
+    until_equal("the local start", link.TIMEOUT, lambda: topic.offset(EARLIEST_LOCAL), topic.offset(LATEST))
+
+
+def begin_transaction(node: Moldau, commands: Commands) -> RawTransactions:
+    """Leaves a transaction open, whose record at offset 0 has a segment of its own."""
+    commands.run("topic", "create", "orders", *TIERED, "-c", "local.retention.ms=1")
+    writer = RawTransactions(RawTopic(node, "orders"), "writer")
+    writer.write("unwanted", int(time.time() * 1000))
+    until("the segment is closed", link.TIMEOUT, Path(node.partition_folder("orders", 0), f"{1:020}.snapshot").exists)
+    return writer
+
+
+def expect_also_in_mirror(sites: TieredSites, node: Moldau, topic: str, records: str) -> None:
+    equal(consume(sites.commands(node.bootstrap), topic), records, f"the committed records of {topic}")
+    mirror = sites.new_moldau()
+    mirror.start()
+    copying = sites.link(mirror.bootstrap, "copying")
+    copying.run("create", "--source", node.bootstrap, "--topics", topic)
+    copying.await_same_logs(node.bootstrap, [topic])
+    equal(consume(sites.commands(mirror.bootstrap), topic), records, f"the committed records of {topic}'s mirror")
+
+
+def marker_is_missing(sites: TieredSites) -> None:
+    minio = sites.start_minio()
+    node, commands = start(sites, minio)
+    writer = begin_transaction(node, commands)
+    writer.write("lost", int(time.time() * 1000))
+    writer.end(commits=False)
+    await_remote(writer.topic)
+    lost = keys_of(minio, ".log")[1:]
+    for value in lines(0, 5).split():
+        writer.write(value, int(time.time() * 1000))
+        writer.end(commits=True)
+    await_remote(writer.topic)
+    await_bucket([node])
+    for key in lost:
+        minio.delete(key)
+    equal(missing(restore(commands, "orders", now(), "copy", code=INCOMPLETE)), [(1, 3)], "the missing offsets")
+    expect_also_in_mirror(sites, node, "copy", lines(0, 5))
+    expect_gap(node, commands, 1)
+    commands.run("topic", "delete", "orders", "--yes")
+    until_equal("the gaps of a deleted topic", link.TIMEOUT, lambda: gaps(commands), [])
+
+
+def abort_of_a_restore_is_missing(sites: TieredSites) -> None:
+    minio = sites.start_minio()
+    node, commands = start(sites, minio)
+    writer = begin_transaction(node, commands)
+    await_backup(node)
+    moment = now()
+    await_backup(node)
+    writer.end(commits=True)
+    await_remote(writer.topic)
+    commands.run("topic", "delete", "orders", "--yes")
+    originals = keys_of(minio, ".log")
+    restore(commands, "orders", moment, "orders")
+    topic = RawTopic(node, "orders")
+    until_equal("the local start after the abort", link.TIMEOUT, lambda: topic.offset(EARLIEST_LOCAL), 2)
+    fill(sites, node, 2, 12)
+    minio.delete([key for key in keys_of(minio, ".log") if key not in originals][1])
+    give_up(commands, expect_gap(node, commands, 1))
+    expect_also_in_mirror(sites, node, "orders", lines(2, 12))
+    check("outcome is unknown" in commands.run("loss", "list", code=None), "the abort is not reported")
+
+
+def indexes_are_lost(fault: str, sites: TieredSites) -> None:
+    minio = sites.start_minio()
+    node, commands = start(sites, minio)
+    writer = begin_transaction(node, commands)
+    writer.end(commits=False)
+    await_remote(writer.topic)
+    fill(sites, node, 2, 22)
+    lose(node)
+    for key in keys_of(minio, ".indexes"):
+        if fault == "missing":
+            minio.delete(key)
+        else:
+            minio.put(key, bytes(len(minio.get(key)) if fault == "damaged" else 3))
+    node, _ = start(sites, minio, "--restore")
+    expect_records(sites, node, minio, lines(2, 22), 22)
+
+
+def deleted_topic_is_rebuilt(sites: TieredSites) -> None:
+    minio = sites.start_minio()
+    node, commands = start(sites, minio)
+    fill(sites, node, 0, 30)
+    moment = now()
+    commands.run("topic", "delete", "orders", "--yes")
+    for _ in range(2):
+        await_backup(node)
+    for key in keys_of(minio, ".manifest"):
+        minio.put(key, minio.get(key)[:-1])
+    commands.run("topic", "restore", "orders", "--time", moment, code=1)
+    equal(problems(sites, minio, "--rebuild", "--topic", "orders"), [], "the problems after the rebuild")
+    restore(commands, "orders", moment, "copy", code=INCOMPLETE)
+    equal(consume(commands, "copy"), lines(0, 30), "the restored records")
+    for key in keys_of(minio, ".log"):
+        minio.delete(key)
+    refusal = commands.run("topic", "restore", "orders", "--time", moment, "--as", "empty", code=1)
+    check("orders-0" in refusal and "was restored" not in refusal, refusal)
+
+
 def run_gaps(suite: Suite, sites: TieredSites) -> None:
+    for name, test in (("a topic is restored across a missing marker", marker_is_missing),
+                       ("the abort of a restore outlasts its marker", abort_of_a_restore_is_missing),
+                       ("a deleted topic's manifest is rebuilt", deleted_topic_is_rebuilt)):
+        sites.run(suite, f"gaps: {name}", test, long=True)
+    for fault in ("missing", "short", "damaged"):
+        sites.run(suite, f"gaps: {fault} indexes are rebuilt", functools.partial(indexes_are_lost, fault), long=True)
     for fault, behind in (("missing", 0), ("damaged", 0), ("outdated", 1), ("outdated", 2)):
         sites.run(suite, f"gaps: a restored copy's manifest is {fault}" + (f" by {behind}" if behind else ""),
                   functools.partial(restore_without_manifest, fault, behind), long=fault != "missing")

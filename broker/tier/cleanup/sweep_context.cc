@@ -3,6 +3,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "broker/tier/core/backup_comparison.h"
 #include "broker/tier/core/orphans.h"
 #include "common/meta/tier/bucket.h"
 
@@ -91,6 +92,7 @@ io::Task<Swept<>> SweepContext::put_empty(std::string key) {
 io::Task<Swept<>> SweepContext::remove(std::vector<std::string> keys) {
   const std::size_t count = keys.size();
   if (count == 0) co_return Swept<>();
+  if (holds_deletions(*image())) co_return std::unexpected(SweepFailure::kSkipped);
   if (const auto key = parse_key(config.prefix, keys.front());
       key && image()->bucket()->is_restoring_topic(key->topic)) {
     co_return std::unexpected(SweepFailure::kSkipped);

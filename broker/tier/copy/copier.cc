@@ -154,7 +154,9 @@ void Copier::look_from(PartitionId first) {
   });
   if (!is_reviewing_ && home_.now() >= review_at_ && !led_.empty()) scope_.spawn(review());
   want_audits(now);
-  if (!bucket_ || std::ranges::none_of(bucket_->topic_restores, &meta::TopicRestore::is_under_way))
+  if (!services_.objects.ownership.holds_deletions() &&
+      (!bucket_ ||
+       std::ranges::none_of(bucket_->topic_restores, &meta::TopicRestore::is_under_way)))
     garbage_.collect([this](const std::string& why) { report_failure("", why); });
   const base::Duration interval = std::chrono::milliseconds(services_.config.task_interval_ms);
   home_.timers().set(tick_, home_.now() + std::min(interval, kCopyTickMax));
@@ -166,11 +168,20 @@ void Copier::want_audits(base::WallMs now) {
     const auto at = led_.find({of.topic_id, of.partition});
     if (at != led_.end()) at->second.copier->want_audit();
   };
-  std::ranges::for_each(services_.table.failed_reads(std::exchange(reads_seen_ms_, now)),
-                        want_audit);
+  for (const auto& read : services_.table.failed_reads(std::exchange(reads_seen_ms_, now))) {
+    const auto at = led_.find({read.topic_id, read.partition});
+    if (at != led_.end()) at->second.copier->suspect(read.error);
+    want_audit(read);
+  }
   const meta::ImagePtr image = node_.image();
   for (const auto& [id, loss] : image->losses()) {
-    if (loss->kind == meta::LossKind::kGap && !loss->is_acknowledged) want_audit(*loss);
+    if (loss->kind != meta::LossKind::kGap || loss->is_acknowledged) continue;
+    want_audit(*loss);
+    // No consumer waits for a topic that is deleted.
+    if (image->topic(loss->topic_id) == nullptr) {
+      close_gaps(loss->topic_id, loss->partition,
+                 [](const meta::Loss& gap) { return !gap.is_acknowledged; });
+    }
   }
   for (const meta::Loss& loss : node_.loss_reports->unrecorded()) {
     if (loss.kind == meta::LossKind::kGap) want_audit(loss);
@@ -204,7 +215,8 @@ io::Task<void> Copier::review() {
     const auto at = led_.find({each.partition->topic_id(), each.partition->index()});
     if (at == led_.end() || at->second.serial != each.serial) continue;
     at->second.copier->set_due_end(each.review.due_end);
-    if (each.review.start > each.partition->bounds().start)
+    if (!services_.objects.ownership.holds_deletions() &&
+        each.review.start > each.partition->bounds().start)
       move_start(each.partition, each.review.start);
   }
 }
@@ -213,7 +225,7 @@ Copier::Queue Copier::queue_of(const PartitionCopier& copier, PartitionCopier::S
   using enum PartitionCopier::Step;
   if (step == kUpload) return kUploads;
   if (step == kAudit) return kAudits;
-  if (step == kMerge) return kMerges;
+  if (step == kMerge || step == kReindex) return kMerges;
   if (copier.is_wanted()) return kWanted;
   return step == kLoad || step == kContinue ? kLoads : kWrites;
 }

@@ -77,6 +77,10 @@ std::vector<CopyStatus> ManifestTable::failed_reads(base::WallMs since_ms) const
 void ManifestTable::put(const CopyStatus& status, std::shared_ptr<const Manifest> manifest) {
   const base::Lock lock(mutex_);
   Entry& entry = entries_[{status.topic_id, status.partition}];
+  // Other objects have the same records after a merge or a repair.
+  if (manifest != nullptr && entry.manifest != nullptr && manifest->name != entry.manifest->name &&
+      manifest->start == entry.manifest->start && manifest->end == entry.manifest->end)
+    entry.read_error.clear();
   entry.status = status;
   entry.manifest.swap(manifest);  // The earlier one is freed after the lock is released.
 }

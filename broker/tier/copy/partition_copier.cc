@@ -46,6 +46,7 @@ PartitionCopier::Handover PartitionCopier::hand_over(base::LeaderEpoch next_epoc
 Step PartitionCopier::next_step() {
   const TierState state = partition_->tiers.state();
   if (state.is_unavailable || !state.leads || state.leader_epoch != epoch_) return Step::kNone;
+  losses_.set_log_start(state.start);
   // A full disk drops records during an outage, when no step succeeds.
   if (agrees_ && state.is_tiered && !pass_gap(state)) agrees_ = false;
   Step step = Step::kNone;
@@ -72,15 +73,7 @@ Step PartitionCopier::choose(const TierState& state) {
   const bool is_read_only = services_.objects.ownership.is_read_only();
   if (pending_ != nullptr && !is_read_only) return Step::kCommit;
   if (manifest_ == nullptr || awaits_objects_) return Step::kLoad;
-  if (!state.is_tiered) {
-    agrees_ = false;
-    serve(nullptr);
-    // The partition gives up its remote offsets by itself, and only then may their objects go.
-    const bool has_segments = manifest_->start < manifest_->end;
-    if (!has_segments || is_read_only || state.start < state.local_start) return Step::kNone;
-    lower_copied(state, state.start);
-    return after_claim(Step::kClear);
-  }
+  if (!state.is_tiered) return leave_tiering(state);
   if (!agrees_ || state.truncations != truncations_) {
     const Step step = reconcile(state);
     if (!agrees_) return step;
@@ -96,9 +89,27 @@ Step PartitionCopier::choose(const TierState& state) {
   return after_claim(Step::kMerge);
 }
 
-Step PartitionCopier::reconcile(const TierState& state) {
+Step PartitionCopier::leave_tiering(const TierState& state) {
   agrees_ = false;
-  auto log = partition_->try_log([&](const Log& own) {
+  serve(nullptr);
+  // The partition gives up its remote offsets by itself, and only then may their objects go.
+  if (state.start < state.local_start) return Step::kNone;
+  losses_.set_gaps({});
+  if (manifest_->start == manifest_->end || services_.objects.ownership.is_read_only())
+    return Step::kNone;
+  const auto log = read_log();
+  if (!log) return Step::kNone;
+  lower_copied(state, state.start);
+  // After a rollback of the metadata, the manifest may be from a later period of tiering.
+  const Lineage lineage = has_agreed_ ? Lineage() : compare_lineage(*manifest_, *log);
+  if (lineage.kind == Lineage::Kind::kBehind) return Step::kNone;
+  if (lineage.kind != Lineage::Kind::kDiverged || !is_claimed_) return after_claim(Step::kClear);
+  diverged_at_ = lineage.offset;
+  return losses_.record_cut(*manifest_, lineage.offset) ? Step::kCut : Step::kNone;
+}
+
+std::optional<LeaderLog> PartitionCopier::read_log() {
+  return partition_->try_log([&](const Log& own) {
     truncations_ = own.truncations();
     return LeaderLog{.start = own.start_offset(),
                      .local_start = own.local_start_offset(),
@@ -106,6 +117,11 @@ Step PartitionCopier::reconcile(const TierState& state) {
                      .epochs = remote_epochs(own.epochs()),
                      .reused_epoch_start = reused_epoch_start_};
   });
+}
+
+Step PartitionCopier::reconcile(const TierState& state) {
+  agrees_ = false;
+  auto log = read_log();
   if (!log) return Step::kNone;
   compared_end_ = log->end;
   // A mirror's leader truncates its log when the source has lost records.
@@ -131,7 +147,7 @@ Step PartitionCopier::reconcile(const TierState& state) {
       diverged_at_ = lineage.offset;
       if (!is_claimed_) return Step::kClaim;
       // A mirror only follows its source, or a command.
-      return (partition_->is_mirror() && log->was_truncated) || partition_->bounds().is_resyncing ||
+      return (partition_->is_mirror() && has_agreed_) || partition_->bounds().is_resyncing ||
                      losses_.record_cut(*manifest_, lineage.offset)
                  ? Step::kCut
                  : Step::kNone;

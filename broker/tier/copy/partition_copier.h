@@ -13,7 +13,9 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/partition/partition.h"
@@ -84,9 +86,10 @@ class PartitionCopier {
     kRecallProducers,  // The manifest ends in a gap of the log, which needs its producers.
     kEndTransactions,  // Their markers may have been in a gap that is given up.
     kUpload,
-    kCommit,  // A manifest whose commit failed is written again.
-    kAudit,   // The manifest is compared with the objects that the bucket has.
-    kBridge,  // The manifest loses missing segments that somebody has given up.
+    kCommit,   // A manifest whose commit failed is written again.
+    kAudit,    // The manifest is compared with the objects that the bucket has.
+    kBridge,   // The manifest loses missing segments that somebody has given up.
+    kReindex,  // A segment whose indexes are lost gets new ones.
     kMerge,
   };
   // Looks at the log, does what needs no request, and updates the table. It returns kNone while a
@@ -108,10 +111,14 @@ class PartitionCopier {
   bool is_wanted() const { return is_wanted_; }
   // A read has failed, or the metadata has a gap of this partition.
   void want_audit();
+  // The next audit also reads the indexes of the segment whose key is in this error of a read.
+  void suspect(std::string error) { read_error_ = std::move(error); }
 
  private:
   // partition_copier.cc decides.
   Step choose(const TierState& state);
+  Step leave_tiering(const TierState& state);
+  std::optional<LeaderLog> read_log();
   Step reconcile(const TierState& state);
   Step serve_read_only(const TierState& state, const Lineage& lineage);
   Step keep_up(const TierState& state);
@@ -131,13 +138,18 @@ class PartitionCopier {
   void report_gap(const TierState& state);
   Step mend_missing(const TierState& state);
   io::Task<CopyResult<>> audit();
+  io::Task<CopyResult<>> add_damaged_indexes(std::vector<RemoteSegment>* unindexed);
+  void report_missing();
+  std::string why_missing(const OffsetRange& run) const;
+  const RemoteSegment* next_to_reindex() const;
+  io::Task<CopyResult<>> reindex();
 
   // partition_copier_markers.cc ends the transactions of gaps that are given up.
   bool may_lack_markers() const;
   io::Task<CopyResult<>> end_transactions();
   io::Task<CopyResult<>> bridge();
-  io::Task<CopyResult<std::optional<RemoteSegment>>> put_markers(
-      std::shared_ptr<const Manifest> before, LogBase after, std::vector<AbortedTxn> overlapping);
+  io::Task<CopyResult<std::optional<RemoteSegment>>> put_markers(OffsetRange gap,
+                                                                 std::vector<RemoteEpoch> epochs);
 
   // partition_copier_merge.cc merges small segments.
   std::vector<RemoteSegment> segments_to_merge();
@@ -199,6 +211,10 @@ class PartitionCopier {
   int lossy_loads_ = 0;               // So many loads in a row have found a manifest missing.
   bool replaces_manifest_ = false;    // Somebody has given up the one in the bucket.
   std::vector<OffsetRange> missing_;  // The last audit has not found the objects of these.
+  std::vector<OffsetRange> given_up_;     // These of them were given up when it ended.
+  std::vector<RemoteSegment> unindexed_;  // It has found their records, but no indexes.
+  std::set<base::Uuid> unindexable_;      // The indexes of these cannot be rebuilt.
+  std::string read_error_;
   base::Instant audited_at_ = base::Instant::min();
   base::Instant audit_at_ = base::Instant::max();
   base::Offset merge_from_{0};

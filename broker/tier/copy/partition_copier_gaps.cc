@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "broker/tier/copy/gap_markers.h"
 #include "broker/tier/copy/limits.h"
 #include "broker/tier/copy/partition_copier.h"
 #include "common/base/level.h"
@@ -13,6 +14,10 @@ namespace {
 
 constexpr const char* kSegmentsAreMissing =
     "The manifest lists segments whose objects are missing from the bucket, or are cut short.";
+constexpr const char* kIndexesAreMissing =
+    "Objects of these segments are missing or cut short. Some lack only their indexes, which this "
+    "leader cannot rebuild. Their .log objects still have the records, and giving up deletes "
+    "those. Try `moldau topic restore` first.";
 
 // The offsets up to `end` become part of the last segment, so readers skip them.
 std::shared_ptr<const Manifest> extended_to(Manifest manifest, base::Offset end) {
@@ -102,7 +107,7 @@ void PartitionCopier::report_gap(const TierState& state) {
   const std::string why = "The bucket has no manifest under " + objects_.keys().manifests_folder() +
                           " that reaches the leader's local records.";
   const base::Offset from = losses_.given_up_end(std::max(state.start, manifest_->end));
-  losses_.set_gaps({{from, state.local_start}}, why);
+  losses_.set_gaps({{{from, state.local_start}, why}});
   awaits_objects_ = true;
   want_audit();
   fail(why + " See `moldau loss list`.");
@@ -121,9 +126,12 @@ io::Task<CopyResult<>> PartitionCopier::audit() {
     // Somebody has deleted the manifest, and this process has the only copy.
     if (*newest < manifest->name) co_return co_await commit(*manifest);
   }
-  auto missing = co_await objects_.find_missing(manifest);
-  if (!missing) co_return std::unexpected(missing.error());
-  if (!missing->empty()) {
+  const auto census = co_await objects_.take_census(manifest);
+  if (!census) co_return std::unexpected(census.error());
+  std::vector<OffsetRange> missing = census->missing();
+  std::vector<RemoteSegment> unindexed = census->unindexed();
+  if (const auto added = co_await add_damaged_indexes(&unindexed); !added) co_return added;
+  if (!missing.empty()) {
     // A later leader, or the cluster that owns the prefix, may have merged or deleted them.
     if (const auto loaded = co_await load(); !loaded) co_return loaded;
     if (manifest_->name != manifest->name || manifest_->start != manifest->start) {
@@ -135,15 +143,86 @@ io::Task<CopyResult<>> PartitionCopier::audit() {
   audited_at_ = services_.objects.home.now();
   audit_at_ = audited_at_ + std::chrono::milliseconds(services_.config.orphan_interval_ms);
   const base::Offset start = partition_->bounds().start;
-  std::erase_if(*missing, [&](const OffsetRange& run) { return run.end <= start; });
-  missing->resize(std::min(missing->size(), kMissingRunsMax));
-  missing_ = std::move(*missing);
-  losses_.set_gaps(missing_, kSegmentsAreMissing);
+  std::erase_if(missing, [&](const OffsetRange& run) { return run.end <= start; });
+  missing.resize(std::min(missing.size(), kMissingRunsMax));
+  missing_ = std::move(missing);
+  unindexed_ = std::move(unindexed);
+  given_up_.clear();
+  // Another audit follows the repair.
+  if (next_to_reindex() != nullptr && services_.objects.ownership.may_write()) {
+    audit_at_ = base::Instant::min();
+  } else {
+    report_missing();
+  }
   co_return CopyResult<>();
+}
+
+// A listing does not show damage that leaves an object's size as it is.
+io::Task<CopyResult<>> PartitionCopier::add_damaged_indexes(std::vector<RemoteSegment>* unindexed) {
+  const std::string error = std::exchange(read_error_, "");
+  std::optional<RemoteSegment> named;
+  manifest_->for_each(manifest_->start, [&](const RemoteSegment& segment) {
+    if (error.contains(objects_.keys().indexes(segment))) named = segment;
+    return !named && !error.empty();
+  });
+  if (!named) co_return CopyResult<>();
+  const auto read = co_await objects_.read_indexes(*named);
+  if (!read && !read.error().is_lost_object()) co_return std::unexpected(read.error());
+  if (!read && read.error().is_damaged_object) unindexed->push_back(*named);
+  co_return CopyResult<>();
+}
+
+void PartitionCopier::report_missing() {
+  std::vector<PartitionLosses::OpenGap> gaps;
+  gaps.reserve(missing_.size());
+  for (const OffsetRange& run : missing_) {
+    gaps.push_back({run, why_missing(run)});
+    if (losses_.is_given_up(run, gaps.back().why)) given_up_.push_back(run);
+  }
+  const base::Offset start = partition_->bounds().start;
+  losses_.set_gaps(gaps, [&](const meta::Loss& gap) {
+    const RemoteSegment* first = gap.start < start ? nullptr : manifest_->find(gap.start);
+    return (gap.message.starts_with(kSegmentsAreMissing) ||
+            gap.message.starts_with(kIndexesAreMissing)) &&
+           first != nullptr && std::max(first->start, manifest_->start) == gap.start &&
+           first->end <= gap.end && !may_fill_gap(*first);
+  });
+}
+
+std::string PartitionCopier::why_missing(const OffsetRange& run) const {
+  const bool has_records = std::ranges::any_of(unindexed_, [&](const RemoteSegment& each) {
+    return each.start < run.end && run.start < each.end;
+  });
+  return has_records ? kIndexesAreMissing : kSegmentsAreMissing;
+}
+
+const RemoteSegment* PartitionCopier::next_to_reindex() const {
+  for (const RemoteSegment& each : unindexed_) {
+    const RemoteSegment* listed = manifest_->find(each.end - 1);
+    if (listed != nullptr && listed->id == each.id && listed->size > 0 &&
+        listed->size <= kMergedBytesMax && !unindexable_.contains(each.id))
+      return listed;
+  }
+  return nullptr;
+}
+
+io::Task<CopyResult<>> PartitionCopier::reindex() {
+  const RemoteSegment old = *next_to_reindex();
+  audit_at_ = base::Instant::min();
+  const auto copy = co_await objects_.copy_with_new_indexes(manifest_, old, merged_id(next_id()));
+  if (!copy && copy.error().is_lost_object()) unindexable_.insert(old.id);
+  if (!copy) co_return std::unexpected(copy.error());
+  services_.diag.warn("tier", "the lost indexes of a segment were rebuilt",
+                      {{"key", objects_.keys().indexes(old)}});
+  Manifest next = *manifest_;
+  replace(next, {*copy}, [this] { return next_id(); }, services_.page_entries);
+  co_return co_await commit(std::move(next));
 }
 
 // The run that the step concerns becomes the last of `missing_`.
 PartitionCopier::Step PartitionCopier::mend_missing(const TierState& state) {
+  if (next_to_reindex() != nullptr) return Step::kReindex;
+  if (audit_at_ == base::Instant::min()) return Step::kNone;  // `missing_` is outdated.
   std::erase_if(missing_, [&](const OffsetRange& run) {
     return run.end <= state.start || run.end > manifest_->end;
   });
@@ -154,7 +233,12 @@ PartitionCopier::Step PartitionCopier::mend_missing(const TierState& state) {
       want_audit();
       return Step::kCut;
     }
-    if (!losses_.is_given_up(run, kSegmentsAreMissing)) continue;
+    if (!losses_.is_given_up(run, why_missing(run))) continue;
+    if (std::ranges::find(given_up_, run) == given_up_.end()) {
+      // The objects may have come back since the last audit.
+      audit_at_ = base::Instant::min();
+      break;
+    }
     want_audit();
     // The part that the disk has is never skipped.
     if (run.start <= std::max(state.start, manifest_->start)) {

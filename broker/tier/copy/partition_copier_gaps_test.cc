@@ -87,6 +87,71 @@ TEST_F(Gaps, AMissingSegmentIsSkippedOnlyOnceItIsGivenUp) {
   EXPECT_EQ(remote_records(copier), all_but(4, 6));
 }
 
+TEST_F(Gaps, GivingUpDoesNotHoldForRecordsThatHaveComeBack) {
+  TestCopier& copier = copy_first(11);
+  free_copied(leader());
+  complete_ = bucket.objects;
+  for (const int offset : {2, 4}) erase_segment(copier, offset);
+  run(copier);
+  bucket.objects.insert(complete_.begin(), complete_.end());
+  losses.at(0).is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(remote_records(copier), numbered(0, 10));
+  for (const int offset : {2, 4}) erase_segment(copier, offset);
+  run(copier);
+  EXPECT_EQ(open_losses(), "gap: t-0, offsets 2 to 5");
+  bucket.objects.merge(complete_);
+  erase_segment(copier, 4);
+  run(copier);
+  copier.copier.want_audit();
+  run(copier);
+  ASSERT_EQ(open_losses(), "gap: t-0, offsets 4 to 5");
+  losses.at(0).is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(remote_records(copier), all_but(4, 6));
+  EXPECT_EQ(losses.size(), 1U);
+}
+
+TEST_F(Gaps, AGapStaysTheSameWhileTheStartMovesIntoIt) {
+  TestCopier& copier = copy_first(11);
+  free_copied(leader());
+  for (const int offset : {2, 4}) erase_segment(copier, offset);
+  run(copier);
+  copier.move_start(leader().partition, Offset(4));
+  copier.copier.want_audit();
+  run(copier);
+  EXPECT_EQ(open_losses(), "gap: t-0, offsets 2 to 5");
+}
+
+TEST_F(Gaps, ALogThatIsNotTieredDoesNotSilentlyClearRecordsThatItNeverHad) {
+  shrink_isr(3);
+  copy_first(7);
+  config = std::make_shared<config::TopicConfig>(*config);
+  config->remote_storage_enable = false;
+  apply_config();
+  role.has_left_tiering = true;
+  elect_uncleanly(3);
+  TestCopier& copier = start_copier();
+  run(copier);
+  EXPECT_EQ(count_keys(".log"), 3U);
+  commit(1);
+  run(copier);
+  EXPECT_EQ(std::tuple(open_losses(), count_keys(".log")),
+            std::tuple("cut: t-0, offsets 0 to 5", 3U));
+}
+
+TEST_F(Gaps, LostIndexesCostNoRecords) {
+  shrink_isr(3);
+  const auto manifest = copy_first(11).copier.manifest();
+  bucket.objects.erase(keys.indexes(*manifest->find(Offset(6))));
+  bucket.objects.at(keys.indexes(manifest->tail.back())).bytes.resize(5);
+  TestCopier& copier = restore(1000, 0);
+  run(copier);
+  EXPECT_EQ(std::tuple(open_losses(), extent()), std::tuple("", "0 10 10"));
+  EXPECT_EQ(remote_records(copier), numbered(0, 10));
+  EXPECT_EQ(count_keys(".indexes"), 6U);
+}
+
 TEST_F(Gaps, TheLeaderWritesAgainWhatItStillHas) {
   TestCopier& copier = copy_first(11);
   erase_segment(copier, 4);

@@ -78,5 +78,23 @@ TEST_F(LostMarkers, TakeThePlaceOfMissingSegments) {
   EXPECT_EQ(open_losses(), "");
 }
 
+// Goal: lost indexes are not rebuilt if only they knew how a transaction has ended.
+TEST_F(LostMarkers, AGapSaysThatRecordsWithoutIndexesStillExist) {
+  for (const int producer : {1, 2}) begin(producer);
+  for (const int producer : {1, 2}) end(producer, false);
+  auto& copier = copy_first(7);
+  free_copied(leader());
+  for (const int offset : {2, 3})
+    bucket.objects.erase(keys.log(*copier.copier.manifest()->find(base::Offset(offset))));
+  copier.copier.want_audit();
+  run(copier);
+  losses.at(0).is_acknowledged = true;
+  run(copier);
+  bucket.objects.erase(keys.indexes(*copier.copier.manifest()->find(base::Offset(1))));
+  copier.copier.want_audit();
+  run(copier);
+  EXPECT_TRUE(losses.at(1).message.contains("still have the records"));
+}
+
 }  // namespace
 }  // namespace broker::tier

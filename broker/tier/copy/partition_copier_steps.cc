@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/log/segments/log_base.h"
+#include "broker/producer/log_snapshot.h"
 #include "broker/tier/backup/prefix_history.h"
 #include "broker/tier/copy/limits.h"
 #include "broker/tier/copy/partition_copier.h"
@@ -63,6 +64,8 @@ io::Task<CopyResult<>> PartitionCopier::task_of(Step step) {
       return audit();
     case Step::kBridge:
       return bridge();
+    case Step::kReindex:
+      return reindex();
     case Step::kMerge:
       return merge();
   }
@@ -165,13 +168,12 @@ io::Task<CopyResult<>> PartitionCopier::rewind_log() {
 }
 
 io::Task<CopyResult<>> PartitionCopier::continue_behind(std::shared_ptr<const Manifest> manifest) {
-  LogBase from{.start = manifest->start, .local_start = manifest->end};
-  for (const RemoteEpoch& each : manifest->epochs)
-    from.epochs.assign(each.leader_epoch, each.start);
-  auto producers = co_await objects_.producers_at_end(manifest);
-  if (!producers && !producers.error().is_missing_object)
-    co_return std::unexpected(producers.error());
-  if (producers) from.producers = std::move(*producers);
+  const auto producers = co_await objects_.producers_at(manifest, manifest->end);
+  if (!producers) co_return std::unexpected(producers.error());
+  LogBase from{.start = manifest->start,
+               .local_start = manifest->end,
+               .epochs = epochs_below(manifest->epochs, manifest->end),
+               .producers = encode_log_snapshot(**producers, true)};
   // The partition refuses if a record has been appended since the log was compared.
   const Followed followed = co_await io::wait_for<Followed>([&](auto done) {
     partition_->truncate({epoch_, compared_end_, skipping_to(std::move(from))},
@@ -189,12 +191,10 @@ io::Task<CopyResult<>> PartitionCopier::continue_behind(std::shared_ptr<const Ma
 
 io::Task<CopyResult<>> PartitionCopier::recall_producers() {
   const std::shared_ptr<const Manifest> manifest = manifest_;
-  const auto snapshot = co_await objects_.producers_at_end(manifest);
-  if (!snapshot && !snapshot.error().is_missing_object) co_return std::unexpected(snapshot.error());
-  ProducerStates producers({});
-  if (snapshot) (void)producers.load_snapshot(*snapshot, manifest->end, services_.clock.wall_ms());
+  const auto producers = co_await objects_.producers_at(manifest, manifest->end);
+  if (!producers) co_return std::unexpected(producers.error());
   partition_->try_log([&](Log& log) {
-    if (log.truncations() == truncations_) log.set_producers_in_gap(manifest->end, producers);
+    if (log.truncations() == truncations_) log.set_producers_in_gap(manifest->end, **producers);
     return true;
   });
   pause();
@@ -209,7 +209,7 @@ io::Task<CopyResult<Manifest>> PartitionCopier::manifest_below(base::Offset end)
   if (const RemoteSegment* straddling = next.find(end);
       straddling != nullptr && straddling->start < end) {
     auto first = co_await objects_.first_part(*straddling, end);
-    if (!first && !first.error().is_missing_object) co_return std::unexpected(first.error());
+    if (!first && !first.error().is_lost_object()) co_return std::unexpected(first.error());
     if (first) part = *first;
   }
   cut(next, end, part);

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/tier/copy/gap_markers.h"
 #include "common/meta/reportable_text.h"
 #include "common/text/when.h"
 
@@ -39,15 +40,25 @@ std::optional<base::Offset> PartitionLosses::end_of_gaps(base::Offset from) cons
   return end;
 }
 
-void PartitionLosses::set_gaps(const std::vector<OffsetRange>& gaps, const std::string& why) {
+void PartitionLosses::add_gap(const OffsetRange& gap, const std::string& why) {
+  const Loss reported = gap_of(gap, why);
+  if (!host_.record_loss(reported)) return;
+  host_.close_gaps(topic_id_, partition_, [&](const Loss& known) {
+    return !known.is_acknowledged && known.has_cause_of(reported) && !known.covers(reported);
+  });
+}
+
+void PartitionLosses::set_gaps(const std::vector<OpenGap>& gaps,
+                               const std::function<bool(const Loss&)>& is_listed) {
   std::vector<Loss> open;
   open.reserve(gaps.size());
-  for (const OffsetRange& gap : gaps) open.push_back(gap_of(gap, why));
+  for (const OpenGap& gap : gaps) open.push_back(gap_of(gap.offsets, gap.why));
   bool is_recorded = true;
   for (const Loss& gap : open) is_recorded = host_.record_loss(gap) && is_recorded;
   // The others go afterwards, so that the cluster is not healthy in between.
   if (!is_recorded) return;
   host_.close_gaps(topic_id_, partition_, [&](const Loss& known) {
+    if (known.is_acknowledged && (!is_listed || !is_listed(known))) return false;
     return std::ranges::none_of(open, [&](const Loss& gap) { return known.covers(gap); });
   });
 }
@@ -70,6 +81,10 @@ bool PartitionLosses::record_cut(const Manifest& manifest, base::Offset from) {
           " --as NAME` copies them into another topic."));
 }
 
+bool PartitionLosses::record_abort(const OffsetRange& range) {
+  return host_.record_loss(loss_of(LossKind::kCut, range, kOutcomeIsUnknown));
+}
+
 void PartitionLosses::record_drop(const OffsetRange& range) {
   host_.record_loss(loss_of(LossKind::kDropped, range,
                             "Neither the bucket nor the leader has these records. The topic has "
@@ -90,9 +105,15 @@ Loss PartitionLosses::gap_of(const OffsetRange& range, const std::string& why) c
   constexpr std::string_view kRemedy =
       " Consumers wait. Put the objects back, see what `moldau bucket verify` can rebuild, or give "
       "the records up with `moldau loss acknowledge ID --give-up`.";
-  return loss_of(
-      LossKind::kGap, range,
-      meta::reportable_text(why, meta::kLossTextBytesMax - kRemedy.size()).append(kRemedy));
+  Loss gap =
+      loss_of(LossKind::kGap, range,
+              meta::reportable_text(why, meta::kLossTextBytesMax - kRemedy.size()).append(kRemedy));
+  for (const Loss& known : host_.losses_of(topic_id_, partition_)) {
+    if (known.has_cause_of(gap) && known.end == gap.end &&
+        std::max(known.start, range.start) <= log_start_)
+      gap.start = known.start;
+  }
+  return gap;
 }
 
 }  // namespace broker::tier

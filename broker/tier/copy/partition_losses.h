@@ -33,15 +33,24 @@ class PartitionLosses {
   base::Offset given_up_end(base::Offset from) const;
   // Returns the highest known end of the gaps above `from`, or nothing until all are given up.
   std::optional<base::Offset> end_of_gaps(base::Offset from) const;
-  void add_gap(const OffsetRange& gap, const std::string& why) {
-    host_.record_loss(gap_of(gap, why));
-  }
-  // Makes these the partition's open gaps, and withdraws its others. `why` is a sentence.
-  void set_gaps(const std::vector<OffsetRange>& gaps, const std::string& why);
+  // A gap stays the same one when the log's start moves into it.
+  void set_log_start(base::Offset start) { log_start_ = start; }
+  // It replaces the open gaps that were reported with the same words.
+  void add_gap(const OffsetRange& gap, const std::string& why);
+  struct OpenGap {
+    OffsetRange offsets;
+    std::string why;  // This is a sentence.
+  };
+  // Makes these the partition's open gaps, and withdraws its others. One that was given up is
+  // withdrawn only if `is_listed` says that the manifest still has its records.
+  void set_gaps(const std::vector<OpenGap>& gaps,
+                const std::function<bool(const meta::Loss&)>& is_listed = nullptr);
   // Returns whether somebody has given up the gap that was reported with these words.
   bool is_given_up(const OffsetRange& gap, const std::string& why) const;
   // Returns true once it is recorded that the manifest loses its records from `from` on.
   bool record_cut(const Manifest& manifest, base::Offset from);
+  // Does the same for a transaction in these offsets whose outcome is unknown.
+  bool record_abort(const OffsetRange& range);
   void record_drop(const OffsetRange& range);
 
  private:
@@ -52,6 +61,7 @@ class PartitionLosses {
   const std::string topic_;
   const base::Uuid topic_id_;
   const std::int32_t partition_;
+  base::Offset log_start_{0};
 };
 
 }  // namespace broker::tier

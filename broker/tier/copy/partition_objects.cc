@@ -3,32 +3,19 @@
 #include <algorithm>
 #include <variant>
 
-#include "broker/producer/log_snapshot.h"
 #include "broker/tier/copy/limits.h"
 #include "common/io/task_scope.h"
 
 namespace broker::tier {
-namespace {
-
-// Returns the size of the batches that are complete, or nothing if one is damaged.
-std::optional<std::uint64_t> apply_whole_batches(base::BytesView bytes, ProducerStates& producers) {
-  record::BatchReader reader(bytes);
-  while (const auto batch = reader.next()) {
-    if (!batch->crc_ok() || batch->base_offset() < producers.end_offset()) return std::nullopt;
-    producers.apply(*batch, 0);
-  }
-  if (reader.error() && reader.error() != record::ParseError::kIncomplete) return std::nullopt;
-  return reader.position();
-}
-
-}  // namespace
 
 std::unexpected<CopyError> from_store(const io::ObjectError& error) {
-  return std::unexpected(
-      CopyError{.message = error.message,
-                .is_missing_object = error.kind == io::ObjectError::Kind::kNoSuchKey,
-                .is_passing = error.kind == io::ObjectError::Kind::kUnavailable,
-                .is_failed_request = error.kind != io::ObjectError::Kind::kNoSuchKey});
+  using enum io::ObjectError::Kind;
+  // Every range comes from a manifest, so an object that lacks it is cut short.
+  const bool is_missing = error.kind == kNoSuchKey || error.kind == kInvalidRange;
+  return std::unexpected(CopyError{.message = error.message,
+                                   .is_missing_object = is_missing,
+                                   .is_passing = error.kind == kUnavailable,
+                                   .is_failed_request = !is_missing});
 }
 
 std::unexpected<CopyError> unreadable_object(const std::string& key, const std::string& why) {
@@ -42,6 +29,14 @@ std::vector<RemoteEpoch> remote_epochs(const EpochCache& epochs) {
   all.reserve(epochs.entries().size());
   for (const EpochStart& each : epochs.entries()) all.push_back({each.leader_epoch, each.start});
   return all;
+}
+
+EpochCache epochs_below(const std::vector<RemoteEpoch>& epochs, base::Offset end) {
+  EpochCache below;
+  for (const RemoteEpoch& each : epochs) {
+    if (each.start < end) below.assign(each.leader_epoch, each.start);
+  }
+  return below;
 }
 
 PartitionObjects::PartitionObjects(Services services, const std::string& prefix,
@@ -147,77 +142,6 @@ io::Task<CopyResult<std::optional<RemoteSegment>>> PartitionObjects::merge(
 
 io::Task<void> PartitionObjects::get_into(io::GetObject request, CopyResult<std::string>& result) {
   result = co_await get(std::move(request));
-}
-
-io::Task<CopyResult<base::Bytes>> PartitionObjects::producers_at_end(
-    std::shared_ptr<const Manifest> manifest) {
-  std::vector<RemoteSegment> cut_ones;  // The newest comes first.
-  const RemoteSegment* whole = manifest->find(manifest->end - 1);
-  for (; whole != nullptr && whole->indexes.producers.size == 0;
-       whole = manifest->find(whole->start - 1))
-    cut_ones.push_back(*whole);
-  CopyResult<base::Bytes> snapshot;
-  if (whole != nullptr) snapshot = co_await read_producers(*whole);
-  if (!snapshot || cut_ones.empty()) co_return snapshot;
-
-  const auto producers = std::make_shared<ProducerStates>(ProducerStates::Options{});
-  if (whole != nullptr) {
-    const auto loaded = producers->load_snapshot(*snapshot, whole->end, 0);
-    if (!loaded) co_return unreadable_object(keys_.indexes(*whole), loaded.error());
-  }
-  for (; !cut_ones.empty(); cut_ones.pop_back()) {
-    const auto replayed = co_await replay(cut_ones.back(), producers);
-    if (!replayed) co_return std::unexpected(replayed.error());
-  }
-  co_return encode_log_snapshot(*producers, true);
-}
-
-io::Task<CopyResult<>> PartitionObjects::replay(RemoteSegment segment,
-                                                std::shared_ptr<ProducerStates> producers) {
-  std::uint64_t window = kReplayBytes;
-  for (std::uint64_t position = 0; position < segment.size;) {
-    const std::uint64_t length = std::min(window, segment.size - position);
-    auto bytes = co_await get(
-        {.key = keys_.log(segment), .start = position, .length = length, .bytes_max = length});
-    if (!bytes) co_return std::unexpected(bytes.error());
-    const auto applied =
-        co_await io::run_blocking(services_.home, [producers, batches = std::move(*bytes)] {
-          return apply_whole_batches(base::as_bytes(batches), *producers);
-        });
-    if (!applied || (*applied == 0 && position + length == segment.size))
-      co_return unreadable_object(keys_.log(segment), "a batch in it is damaged");
-    position += *applied;
-    window = *applied == 0 ? 2 * window : kReplayBytes;
-  }
-  co_return CopyResult<>();
-}
-
-io::Task<CopyResult<base::Bytes>> PartitionObjects::read_producers(RemoteSegment segment) {
-  IndexRange range = segment.indexes.producers;
-  const std::string key = keys_.indexes(segment);
-  const auto bytes = co_await get({.key = key, .start = range.position, .length = range.size});
-  if (!bytes) co_return std::unexpected(bytes.error());
-  range.position = 0;
-  const auto part = index_part(*bytes, range);
-  if (!part) co_return unreadable_object(key, "its producer snapshot is damaged");
-  co_return base::Bytes(part->begin(), part->end());
-}
-
-io::Task<CopyResult<RemoteSegment>> PartitionObjects::first_part(RemoteSegment segment,
-                                                                 base::Offset end) {
-  const auto indexes = co_await get({.key = keys_.indexes(segment)});
-  if (!indexes) co_return std::unexpected(indexes.error());
-  auto plan = plan_segment_cut(segment, end, *indexes);
-  if (!plan) co_return unreadable_object(keys_.indexes(segment), "an index in it is damaged");
-  const std::uint64_t length = plan->search_end - plan->part.size;
-  if (length == 0) co_return plan->part;
-  const auto batches = co_await get(
-      {.key = keys_.log(segment), .start = plan->part.size, .length = length, .bytes_max = length});
-  if (!batches) co_return std::unexpected(batches.error());
-  const auto size = size_below(base::as_bytes(*batches), end);
-  if (!size) co_return unreadable_object(keys_.log(segment), "a batch in it is damaged");
-  plan->part.size += *size;
-  co_return plan->part;
 }
 
 io::Task<CopyResult<std::string>> PartitionObjects::get(io::GetObject request) {

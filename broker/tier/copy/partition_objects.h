@@ -73,9 +73,8 @@ class PartitionObjects {
   // Returns whether the segments of these generations show that a later manifest is missing.
   io::Task<CopyResult<bool>> lacks_later_manifest(std::shared_ptr<const Manifest> manifest,
                                                   std::vector<meta::BucketAncestor> generations);
-  // Returns the offsets of the listed segments whose objects are not in the bucket.
-  io::Task<CopyResult<std::vector<OffsetRange>>> find_missing(
-      std::shared_ptr<const Manifest> manifest);
+  // Compares the manifest with the objects in the bucket. The result refers to the manifest.
+  io::Task<CopyResult<SegmentCensus>> take_census(std::shared_ptr<const Manifest> manifest);
   io::Task<CopyResult<>> write_claim(ManifestName name);
   // Also writes the pages that this manifest is the first to list. It writes nothing
   // unless the manifest passes check_manifest().
@@ -89,9 +88,18 @@ class PartitionObjects {
   io::Task<CopyResult<std::optional<RemoteSegment>>> merge(std::vector<RemoteSegment> parts,
                                                            base::Uuid id,
                                                            std::vector<RemoteEpoch> epochs);
-  // Returns the producer snapshot at the manifest's end. Segments that were cut have none, so their
-  // batches are read.
-  io::Task<CopyResult<base::Bytes>> producers_at_end(std::shared_ptr<const Manifest> manifest);
+  // Returns an .indexes object that split_indexes() accepts.
+  io::Task<CopyResult<std::string>> read_indexes(RemoteSegment segment);
+  // Returns the producers after the segment that has `end - 1`. It reads the last intact snapshot,
+  // and the batches that follow it.
+  io::Task<CopyResult<std::shared_ptr<ProducerStates>>> producers_at(
+      std::shared_ptr<const Manifest> manifest, base::Offset end);
+  // Returns an .indexes object that is made from the batches, and puts its layout into `segment`.
+  io::Task<CopyResult<std::string>> rebuild_indexes(std::shared_ptr<const Manifest> manifest,
+                                                    RemoteSegment* segment);
+  // Objects never change, so the records are copied too. They have at most kMergedBytesMax.
+  io::Task<CopyResult<RemoteSegment>> copy_with_new_indexes(
+      std::shared_ptr<const Manifest> manifest, RemoteSegment segment, base::Uuid id);
   // Returns the entry for the segment's records below `end`.
   io::Task<CopyResult<RemoteSegment>> first_part(RemoteSegment segment, base::Offset end);
 
@@ -115,8 +123,9 @@ class PartitionObjects {
                                                   base::WallMs time);
   io::Task<void> get_into(io::GetObject request, CopyResult<std::string>& result);
   io::Task<void> read_page(Page& page, CopyResult<>& result);
-  io::Task<CopyResult<base::Bytes>> read_producers(RemoteSegment segment);
-  io::Task<CopyResult<>> replay(RemoteSegment segment, std::shared_ptr<ProducerStates> producers);
+  struct Replay;
+  io::Task<CopyResult<std::shared_ptr<Replay>>> replay(RemoteSegment segment, base::Offset end,
+                                                       std::shared_ptr<ProducerStates> producers);
 
   const Services services_;
   const SegmentOrigin origin_;
@@ -126,5 +135,6 @@ class PartitionObjects {
 };
 
 std::vector<RemoteEpoch> remote_epochs(const EpochCache& epochs);
+EpochCache epochs_below(const std::vector<RemoteEpoch>& epochs, base::Offset end);
 
 }  // namespace broker::tier

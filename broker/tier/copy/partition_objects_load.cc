@@ -125,7 +125,7 @@ io::Task<CopyResult<bool>> PartitionObjects::lacks_later_manifest(
   co_return lacks;
 }
 
-io::Task<CopyResult<std::vector<OffsetRange>>> PartitionObjects::find_missing(
+io::Task<CopyResult<SegmentCensus>> PartitionObjects::take_census(
     std::shared_ptr<const Manifest> manifest) {
   SegmentCensus census(*manifest);
   if (const RemoteSegment* first = manifest->find(manifest->start)) {
@@ -135,7 +135,7 @@ io::Task<CopyResult<std::vector<OffsetRange>>> PartitionObjects::find_missing(
     });
     if (!listed) co_return std::unexpected(listed.error());
   }
-  co_return census.missing();
+  co_return census;
 }
 
 io::Task<CopyResult<>> PartitionObjects::list_segments(

@@ -65,7 +65,7 @@ class TestCopier final : public tier::CopyHost {
   void close_gaps(const base::Uuid& /*topic_id*/, std::int32_t /*partition*/,
                   const std::function<bool(const meta::Loss&)>& is_closed) override {
     std::erase_if(losses_, [&](const meta::Loss& each) {
-      return each.kind == meta::LossKind::kGap && !each.is_acknowledged && is_closed(each);
+      return each.kind == meta::LossKind::kGap && is_closed(each);
     });
   }
   void move_start(std::shared_ptr<Partition> partition, base::Offset start) override {

@@ -31,20 +31,28 @@ void SegmentCensus::add(const ParsedKey& key, std::uint64_t size) {
   const IndexRange& last = segment->indexes.aborted;
   if (size >=
       (key.kind == KeyKind::kLog ? segment->size : std::uint64_t{last.position} + last.size))
-    ++found_[segment->start];
+    (key.kind == KeyKind::kLog ? logs_ : indexes_).insert(segment->start);
 }
 
 std::vector<OffsetRange> SegmentCensus::missing() const {
   std::vector<OffsetRange> runs;
   manifest_.for_each(manifest_.start, [&](const RemoteSegment& segment) {
-    const auto found = found_.find(segment.start);
-    if (found != found_.end() && found->second == 2) return true;
+    if (logs_.contains(segment.start) && indexes_.contains(segment.start)) return true;
     if (runs.empty() || runs.back().end != segment.start)
       runs.push_back({.start = std::max(segment.start, manifest_.start)});
     runs.back().end = segment.end;
     return true;
   });
   return runs;
+}
+
+std::vector<RemoteSegment> SegmentCensus::unindexed() const {
+  std::vector<RemoteSegment> segments;
+  for (const base::Offset start : logs_) {
+    if (!indexes_.contains(start))
+      segments.push_back(*manifest_.find(std::max(start, manifest_.start)));
+  }
+  return segments;
 }
 
 }  // namespace broker::tier

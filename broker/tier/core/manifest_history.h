@@ -3,7 +3,7 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
+#include <set>
 #include <vector>
 
 #include "broker/tier/core/manifest.h"
@@ -34,10 +34,14 @@ class SegmentCensus {
   void add(const ParsedKey& key, std::uint64_t size);
   // Returns the runs of segments whose records or indexes are missing or too short.
   std::vector<OffsetRange> missing() const;
+  // Returns the segments in those runs that lack only their indexes.
+  std::vector<RemoteSegment> unindexed() const;
 
  private:
   const Manifest& manifest_;
-  std::map<base::Offset, int> found_;  // It counts the objects by their segment's start.
+  // These are the starts of the segments that have such an object.
+  std::set<base::Offset> logs_;
+  std::set<base::Offset> indexes_;
 };
 
 }  // namespace broker::tier

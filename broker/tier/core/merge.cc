@@ -7,7 +7,6 @@
 
 #include "broker/producer/aborted.h"
 #include "broker/tier/core/segment_objects.h"
-#include "common/record/batch_view.h"
 
 namespace broker::tier {
 namespace {
@@ -17,7 +16,6 @@ constexpr std::uint64_t kMergedMark = 0x6d67;
 constexpr std::uint64_t kMergedMarkMask = 0xffff;
 // This is the default of segment.ms, which bounds the same delay of retention.
 constexpr std::int64_t kMergedSpanMsMax = std::int64_t{7} * 24 * 3600 * 1000;
-constexpr std::uint64_t kMergedIndexInterval = 16 << 10;
 
 base::WallMs expiry_time_of(const RemoteSegment& segment) {
   return segment.max_timestamp >= 0 ? segment.max_timestamp : segment.copied_ms;
@@ -25,25 +23,6 @@ base::WallMs expiry_time_of(const RemoteSegment& segment) {
 
 std::uint64_t stored_size_of(const RemoteSegment& segment) {
   return segment.size + segment.indexes.aborted.size;
-}
-
-template <class T>
-void append_index_field(base::Bytes& to, T value) {
-  to.resize(to.size() + sizeof value);
-  base::store_be(to.data() + to.size() - sizeof value, value);
-}
-
-// Returns where the records end, or nothing if a batch is damaged.
-std::optional<base::Offset> end_of_batches(const RemoteSegment& segment, base::BytesView batches) {
-  record::BatchReader reader(batches);
-  base::Offset next = segment.start;
-  while (const auto batch = reader.next()) {
-    if (!batch->crc_ok() || batch->base_offset() < next || batch->base_offset() >= segment.end)
-      return std::nullopt;
-    next = batch->next_offset();
-  }
-  if (reader.position() != segment.size || next > segment.end) return std::nullopt;
-  return next;
 }
 
 }  // namespace
@@ -120,11 +99,15 @@ SegmentMerger::Added SegmentMerger::add(const RemoteSegment& segment, std::strin
     return Added::kMustStayApart;
 
   RemoteSegment& whole = merged_.segment;
-  if (count_++ == 0) whole.start = segment.start;
+  if (count_++ == 0) {
+    whole.start = segment.start;
+    indexer_ = BatchIndexer(segment.start);
+  }
+  whole.size += segment.size;
   whole.end = segment.end;
   whole.max_timestamp = std::max(whole.max_timestamp, segment.max_timestamp);
   whole.copied_ms = std::max(whole.copied_ms, segment.copied_ms);
-  index_batches(base::as_bytes(log));
+  indexer_.add(base::as_bytes(log));
   merged_.log += log;
   records_end_ = *end;
   aborted_ += within;
@@ -134,41 +117,12 @@ SegmentMerger::Added SegmentMerger::add(const RemoteSegment& segment, std::strin
   return Added::kYes;
 }
 
-// Small segments have few entries or none, so the indexes are built again.
-void SegmentMerger::index_batches(base::BytesView batches) {
-  record::BatchReader reader(batches);
-  std::uint64_t& position = merged_.segment.size;
-  while (const auto batch = reader.next()) {
-    const auto last = static_cast<std::int32_t>(batch->last_offset() - merged_.segment.start);
-    if (batch->max_timestamp() > largest_) {
-      largest_ = batch->max_timestamp();
-      largest_at_ = last;
-    }
-    if (position - indexed_position_ > kMergedIndexInterval) {
-      append_index_field(offsets_, last);
-      append_index_field(offsets_, static_cast<std::int32_t>(position));
-      indexed_position_ = position;
-      add_time_entry();
-    }
-    position += batch->total_size();
-  }
-}
-
-void SegmentMerger::add_time_entry() {
-  if (std::exchange(indexed_time_, largest_) == largest_) return;
-  append_index_field(times_, largest_);
-  append_index_field(times_, largest_at_);
-}
-
 SegmentMerger::Merged SegmentMerger::finish() && {
-  add_time_entry();
   for (const std::string& entry : aborted_later_) aborted_ += entry;
-  merged_.indexes = join_indexes({.offsets = offsets_,
-                                  .times = times_,
-                                  .producers = base::as_bytes(producers_),
-                                  .epochs = base::as_bytes(epochs_),
-                                  .aborted = base::as_bytes(aborted_)},
-                                 merged_.segment.indexes);
+  merged_.indexes = indexer_.join({.producers = base::as_bytes(producers_),
+                                   .epochs = base::as_bytes(epochs_),
+                                   .aborted = base::as_bytes(aborted_)},
+                                  merged_.segment.indexes);
   return std::move(merged_);
 }
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "broker/tier/core/manifest.h"
-#include "common/base/bytes.h"
+#include "broker/tier/core/segment_objects.h"
 
 namespace broker::tier {
 
@@ -55,18 +55,10 @@ class SegmentMerger {
   Merged finish() &&;
 
  private:
-  void index_batches(base::BytesView batches);
-  void add_time_entry();
-
   Merged merged_;
   std::size_t count_ = 0;
   base::Offset records_end_{0};
-  base::Bytes offsets_;
-  base::Bytes times_;
-  std::uint64_t indexed_position_ = 0;
-  base::WallMs largest_ = -1;  // The batch that ends with `largest_at_` has this timestamp.
-  std::int32_t largest_at_ = 0;
-  base::WallMs indexed_time_ = -1;
+  BatchIndexer indexer_{base::Offset(0)};  // Small segments have few index entries or none.
   // These are entries of the transaction index. The later ones have markers beyond the last
   // segment.
   std::string aborted_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "common/base/crc32c.h"
 #include "common/record/batch_view.h"
@@ -13,6 +14,7 @@ namespace {
 constexpr std::uint64_t kAivenChunkSize = 4 << 20;
 constexpr std::size_t kOffsetEntrySize = 8;
 constexpr std::size_t kTimeEntrySize = 12;
+constexpr std::uint64_t kBuiltIndexInterval = 16 << 10;
 
 std::string json_member(std::string_view name, const std::string& value) {
   return "\"" + std::string(name) + "\":" + value;
@@ -95,6 +97,12 @@ IndexRange index_range(std::size_t position, base::BytesView bytes) {
           .checksum = bytes.empty() ? 0 : base::crc32c(bytes)};
 }
 
+template <class T>
+void append_index_field(base::Bytes& to, T value) {
+  to.resize(to.size() + sizeof value);
+  base::store_be(to.data() + to.size() - sizeof value, value);
+}
+
 }  // namespace
 
 std::string join_indexes(const SegmentIndexes& indexes, IndexLayout& layout) {
@@ -117,6 +125,61 @@ std::optional<base::BytesView> index_part(std::string_view object, const IndexRa
   const base::BytesView part = base::as_bytes(object.substr(range.position, range.size));
   if (index_range(range.position, part) != range) return std::nullopt;
   return part;
+}
+
+std::optional<SegmentIndexes> split_indexes(std::string_view object, const IndexLayout& layout) {
+  bool is_intact = true;
+  const auto part = [&](const IndexRange& range) {
+    const auto bytes = index_part(object, range);
+    is_intact = is_intact && bytes.has_value();
+    return bytes.value_or(base::BytesView());
+  };
+  const SegmentIndexes parts{part(layout.offsets), part(layout.times), part(layout.producers),
+                             part(layout.epochs), part(layout.aborted)};
+  return is_intact ? std::optional(parts) : std::nullopt;
+}
+
+std::optional<base::Offset> end_of_batches(const RemoteSegment& segment, base::BytesView batches) {
+  record::BatchReader reader(batches);
+  base::Offset next = segment.start;
+  while (const auto batch = reader.next()) {
+    if (!batch->crc_ok() || batch->base_offset() < next || batch->base_offset() >= segment.end)
+      return std::nullopt;
+    next = batch->next_offset();
+  }
+  if (reader.position() != segment.size || next > segment.end) return std::nullopt;
+  return next;
+}
+
+void BatchIndexer::add(base::BytesView batches) {
+  record::BatchReader reader(batches);
+  while (const auto batch = reader.next()) {
+    const auto last = static_cast<std::int32_t>(batch->last_offset() - start_);
+    if (batch->max_timestamp() > largest_) {
+      largest_ = batch->max_timestamp();
+      largest_at_ = last;
+    }
+    if (position_ - indexed_position_ > kBuiltIndexInterval) {
+      append_index_field(offsets_, last);
+      append_index_field(offsets_, static_cast<std::int32_t>(position_));
+      indexed_position_ = position_;
+      add_time_entry();
+    }
+    position_ += batch->total_size();
+  }
+}
+
+void BatchIndexer::add_time_entry() {
+  if (std::exchange(indexed_time_, largest_) == largest_) return;
+  append_index_field(times_, largest_);
+  append_index_field(times_, largest_at_);
+}
+
+std::string BatchIndexer::join(SegmentIndexes rest, IndexLayout& layout) {
+  add_time_entry();
+  rest.offsets = offsets_;
+  rest.times = times_;
+  return join_indexes(rest, layout);
 }
 
 std::string encode_segment_manifest(const RemoteSegment& segment, const SegmentOrigin& origin) {

@@ -24,6 +24,33 @@ struct SegmentIndexes {
 std::string join_indexes(const SegmentIndexes& indexes, IndexLayout& layout);
 // Returns one part of an .indexes object, or nothing if it is missing or damaged.
 std::optional<base::BytesView> index_part(std::string_view object, const IndexRange& range);
+// Returns all parts, or nothing if one is missing or damaged.
+std::optional<SegmentIndexes> split_indexes(std::string_view object, const IndexLayout& layout);
+// Returns where the records of a whole .log object end, or nothing if a batch is damaged.
+std::optional<base::Offset> end_of_batches(const RemoteSegment& segment, base::BytesView batches);
+
+// Builds the offset index and the time index of a segment from its batches.
+class BatchIndexer {
+ public:
+  explicit BatchIndexer(base::Offset start) : start_(start) {}
+
+  // The batches are whole, and follow those of the last call.
+  void add(base::BytesView batches);
+  // Does what join_indexes() does, with its two indexes and the others of `rest`.
+  std::string join(SegmentIndexes rest, IndexLayout& layout);
+
+ private:
+  void add_time_entry();
+
+  base::Offset start_;
+  base::Bytes offsets_;
+  base::Bytes times_;
+  std::uint64_t position_ = 0;
+  std::uint64_t indexed_position_ = 0;
+  base::WallMs largest_ = -1;  // The batch that ends with `largest_at_` has this timestamp.
+  std::int32_t largest_at_ = 0;
+  base::WallMs indexed_time_ = -1;
+};
 
 struct SegmentOrigin {
   std::string topic;  // It has only the characters that Kafka allows, which JSON does not escape.

@@ -145,7 +145,10 @@ Remote<void> RemoteReader::read(Partition& partition, const ReadRequest& request
   if (slice->cold) answer.cold = slice->bytes;
   if (slice->cold || slice->bytes.length == 0) return {};
   if (request.read_committed) {
-    auto aborted = aborted_in(*source, partition, request.from, slice->end_bound);
+    // A consumer that is told of an abort skips that producer's records until it meets the marker.
+    // It must not hear of one whose marker was in a gap before these batches.
+    auto aborted = aborted_in(*source, partition, std::max(request.from, slice->base_offset),
+                              slice->end_bound);
     if (!aborted) return failed(partition, std::move(aborted.error()));
     // A transaction is in the index of every segment that it overlaps.
     std::ranges::sort(*aborted, {}, &AbortedTxn::first_offset);

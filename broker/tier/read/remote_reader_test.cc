@@ -281,6 +281,18 @@ TEST_F(RemoteReads, KnowsTheAbortMarkersBehindItsSegment) {
   EXPECT_EQ(read({.bytes_max = 1 << 20, .read_committed = true})->aborted, std::vector{aborted});
 }
 
+// Goal: a consumer in a gap does not wait for a marker that was lost there.
+TEST_F(RemoteReads, DoesNotNameAnAbortWhoseMarkerWasInAGap) {
+  const Offset marker = add_segment(2'000).entry.end;
+  append_aborted_txn(segments[0].aborted, {base::ProducerId(7), Offset(1), marker, marker + 1});
+  segments[0].entry.end = marker + 1;
+  add_segment(2'000);
+  start();
+  EXPECT_EQ(read({.bytes_max = 1 << 20, .read_committed = true})->aborted.size(), 1U);
+  EXPECT_TRUE(
+      read({.from = marker, .bytes_max = 1 << 20, .read_committed = true})->aborted.empty());
+}
+
 // Goal: a search by time reads from just before its record. Method: compare with the timestamps.
 TEST_F(RemoteReads, SearchesByTime) {
   for (const std::uint64_t size : {1'000U, 200'000U}) add_segment(size);

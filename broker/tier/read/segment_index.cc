@@ -173,7 +173,8 @@ bool SegmentIndex::add_aborted(base::Offset start, base::Offset end,
   for (auto each = std::ranges::lower_bound(aborted, start, {}, &AbortedTxn::last_offset);
        each != aborted.end(); ++each) {
     if (each->first_offset < end) to.push_back(*each);
-    if (each->last_stable_offset >= end) return true;
+    // The marker may have been in a gap, after which other transactions are aborted too.
+    if (each->last_stable_offset >= end) break;
   }
   return decided_end >= end;
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/tier/copy/gap_markers.h"
 #include "broker/tier/core/manifest_edits.h"
 #include "broker/tier/core/merge.h"
 #include "broker/tier/undo/segment_scan.h"
@@ -58,6 +59,7 @@ class PartitionClone {
   PartitionClone(UndoContext& context, CloneOrder order)
       : context_(context),
         order_(std::move(order)),
+        manifest_(std::make_shared<const Manifest>(order_.manifest)),
         source_(context.services, context.prefix, order_.source),
         target_(context.services, context.prefix, order_.target) {
     order_.target.epochs = order_.manifest.epochs;
@@ -86,8 +88,9 @@ class PartitionClone {
         has_last = has_last || copy.has_value();
       }
     }
-    ClonedPartition cloned = list_copies();
-    const auto manifest = std::make_shared<const Manifest>(cloned.manifest);
+    auto cloned = co_await list_copies();
+    CO_RETURN_IF_ERROR(cloned);
+    const auto manifest = std::make_shared<const Manifest>(cloned->manifest);
     const auto written = co_await context_.insist([&] { return target_.write_manifest(manifest); });
     CO_RETURN_IF_ERROR(written);
     co_return cloned;
@@ -96,7 +99,7 @@ class PartitionClone {
  private:
   bool is_small(const RemoteSegment& segment) const { return segment.size <= context_.piece_bytes; }
 
-  ClonedPartition list_copies() const {
+  io::Task<CopyResult<ClonedPartition>> list_copies() {
     const Manifest& old = order_.manifest;
     ClonedPartition out{.manifest = {.name = order_.name,
                                      .topic_id = order_.target.topic_id,
@@ -107,6 +110,8 @@ class PartitionClone {
     for (std::size_t index = 0; index < copies_.size(); ++index) {
       const RemoteSegment& segment = *segments_[index];
       if (copies_[index]) {
+        const auto ended = co_await context_.insist([&] { return end_gap_before(index, &out); });
+        CO_RETURN_IF_ERROR(ended);
         append(out.manifest, *copies_[index], old.epochs);
         spill(out.manifest, stamped_id(order_.name, static_cast<std::uint32_t>(index)),
               kPageEntries);
@@ -119,7 +124,38 @@ class PartitionClone {
       }
     }
     if (out.manifest.start == out.manifest.end) clear(out.manifest, old.end);
-    return out;
+    co_return out;
+  }
+
+  // Appends the markers that are missing between the manifest's end and the segment.
+  io::Task<CopyResult<>> end_gap_before(std::size_t index, ClonedPartition* out) {
+    Manifest& manifest = out->manifest;
+    OffsetRange gap{manifest.end, segments_[index]->start};
+    const auto unlisted = std::ranges::find(order_.unlisted, gap.start, &OffsetRange::end);
+    if (unlisted != order_.unlisted.end()) gap.start = unlisted->start;
+    if (manifest.tail.empty() || gap.start >= gap.end) co_return CopyResult<>();
+    MarkerQuery query{.manifest = manifest_, .gap = gap, .epochs = manifest_->epochs};
+    auto markers = co_await build_gap_markers(&source_, std::move(query));
+    CO_RETURN_IF_ERROR(markers);
+    if (markers->log.empty()) co_return CopyResult<>();
+    RemoteSegment& segment = markers->segment;
+    segment.id = id_of(index - 1, markers->log, markers->indexes);
+    segment.copied_ms = segments_[index]->copied_ms;
+    const auto written = co_await target_.put_segment(
+        segment, std::move(markers->log), std::move(markers->indexes), manifest_->epochs);
+    CO_RETURN_IF_ERROR(written);
+    manifest.end = manifest.tail.back().end = segment.start;
+    append(manifest, segment, manifest_->epochs);
+    if (const auto& range = markers->undecided)
+      out->missing.push_back({range->start, range->end, kOutcomeIsUnknown});
+    co_return CopyResult<>();
+  }
+
+  base::Uuid id_of(std::size_t index, const std::string& content,
+                   const std::string& indexes) const {
+    return stamped_id(
+        {.generation = order_.name.generation, .sequence = static_cast<std::uint32_t>(index + 1)},
+        base::crc32c(base::as_bytes(indexes), base::crc32c(base::as_bytes(content))));
   }
 
   io::Task<void> copy_and_note(std::size_t index, bool is_last) {
@@ -132,13 +168,11 @@ class PartitionClone {
   io::Task<CopyResult<RemoteSegment>> copy(std::size_t index, bool is_last) {
     const RemoteSegment& old = *segments_[index];
     RemoteSegment segment = old;
-    auto indexes = co_await rebuild_indexes(old, is_last, &segment.indexes);
+    auto indexes = co_await indexes_of(old, is_last, &segment.indexes);
     CO_RETURN_IF_ERROR(indexes);
     const std::string content =
         old.id.to_string() + " " + std::to_string(old.size) + " " + std::to_string(old.end.value());
-    segment.id = stamped_id(
-        {.generation = order_.name.generation, .sequence = static_cast<std::uint32_t>(index + 1)},
-        base::crc32c(base::as_bytes(*indexes), base::crc32c(base::as_bytes(content))));
+    segment.id = id_of(index, content, *indexes);
     if (merged_id(old.id) == old.id) segment.id = merged_id(segment.id);
 
     // The description is written last, so it shows that an earlier attempt has finished the copy.
@@ -159,37 +193,19 @@ class PartitionClone {
   }
 
   // The object of a segment that was cut has more than its entry counts.
-  io::Task<CopyResult<std::string>> rebuild_indexes(RemoteSegment old, bool is_last,
-                                                    IndexLayout* layout) {
-    const std::string key = source_.keys().indexes(old);
-    const auto object = co_await source_.get({.key = key});
+  io::Task<CopyResult<std::string>> indexes_of(RemoteSegment old, bool is_last,
+                                               IndexLayout* layout) {
+    auto object = co_await source_.read_indexes(old);
+    if (!object && object.error().is_lost_object())
+      object = co_await source_.rebuild_indexes(manifest_, &old);
     CO_RETURN_IF_ERROR(object);
-    bool is_intact = true;
-    const auto part = [&](const IndexRange& range) {
-      const auto bytes = index_part(*object, range);
-      is_intact = is_intact && bytes.has_value();
-      return bytes.value_or(base::BytesView());
-    };
-    SegmentIndexes parts{part(old.indexes.offsets), part(old.indexes.times),
-                         part(old.indexes.producers), part(old.indexes.epochs),
-                         part(old.indexes.aborted)};
-    if (!is_intact) co_return unreadable_object(key, "an index in it is damaged");
+    SegmentIndexes parts = *split_indexes(*object, old.indexes);
     if (!is_last) co_return join_indexes(parts, *layout);
-    const auto producers = co_await open_transactions_after(old);
+    const auto producers = co_await source_.producers_at(manifest_, old.end);
     CO_RETURN_IF_ERROR(producers);
-    parts.producers = *producers;
+    const base::Bytes snapshot = snapshot_without_sequences(**producers);
+    parts.producers = snapshot;
     co_return join_indexes(parts, *layout);
-  }
-
-  io::Task<CopyResult<base::Bytes>> open_transactions_after(RemoteSegment last) {
-    const auto manifest = std::make_shared<Manifest>(order_.manifest);
-    cut(*manifest, last.end);
-    const auto snapshot = co_await source_.producers_at_end(manifest);
-    CO_RETURN_IF_ERROR(snapshot);
-    ProducerStates producers({});
-    if (!producers.load_snapshot(*snapshot, last.end, 0))
-      co_return unreadable_object(source_.keys().indexes(last), "its producer snapshot is damaged");
-    co_return snapshot_without_sequences(producers);
   }
 
   io::Task<CopyResult<>> copy_in_memory(RemoteSegment old, std::string key) {
@@ -249,6 +265,7 @@ class PartitionClone {
 
   UndoContext& context_;
   CloneOrder order_;
+  const std::shared_ptr<const Manifest> manifest_;
   PartitionObjects source_;
   PartitionObjects target_;
   std::vector<const RemoteSegment*> segments_;

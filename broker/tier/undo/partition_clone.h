@@ -17,6 +17,7 @@ struct CloneOrder {
   // name than the one before.
   ManifestName name;
   base::WallMs now = 0;
+  std::vector<OffsetRange> unlisted;  // These are those of PastPartition.
 };
 
 struct ClonedPartition {

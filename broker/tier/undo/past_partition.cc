@@ -42,6 +42,14 @@ class PastSearch {
     auto names = co_await context_.insist([this] { return later_names(); });
     CO_RETURN_IF_ERROR(names);
     if (MUTANT("tier-undo-ignores-late-uploads")) past_.end = PastPartition::End::kExact;
+    if (!names->empty()) {
+      // After a cut, a later backup tells nothing about the records before it.
+      const auto newest =
+          co_await context_.insist([&] { return objects_.read_manifest(names->front()); });
+      if (!newest && !newest.error().is_lost_object()) co_return std::unexpected(newest.error());
+      if (newest && newest->cut_ms <= time_ms_ && query_.end_max >= std::max(query_.end_min, end_))
+        end_max_ = query_.end_max;
+    }
     for (; !names->empty() && past_.end == PastPartition::End::kOpen; names->pop_back()) {
       auto later = co_await context_.insist([&] { return read_later(names->back()); });
       // Its successor lists the same segments, or else shows the gap.
@@ -117,11 +125,13 @@ class PastSearch {
       }
       const auto end = co_await end_at_time(*next);
       CO_RETURN_IF_ERROR(end);
-      if (next->start > std::max(from, query_.start_min) && (end_ == from || *end > next->start))
+      if (next->start > std::max(from, query_.start_min) && from < end_max_ &&
+          (end_ == from || *end > next->start))
         past_.missing.push_back({from, next->start, kUnlistedRecords});
       if (*end <= std::max(from, next->start)) {
         past_.end = PastPartition::End::kExact;
       } else if (extend(*next, later)) {
+        if (next->start > from) past_.unlisted.push_back({from, next->start});
         end_ = *end;
       } else {
         past_.end = PastPartition::End::kDiverged;
@@ -140,15 +150,19 @@ class PastSearch {
   }
 
   io::Task<CopyResult<base::Offset>> end_at_time(RemoteSegment segment) {
-    if (segment.copied_ms <= time_ms_ || segment.max_timestamp <= time_ms_) co_return segment.end;
+    if (segment.copied_ms <= time_ms_) co_return segment.end;
+    const base::Offset most = std::clamp(end_max_, segment.start, segment.end);
+    if (most <= std::max({query_.end_min, segment.start, end_})) co_return most;
+    past_.ends_by_timestamps = true;
+    if (segment.max_timestamp <= time_ms_) co_return most;
     SegmentScan scan(context_, objects_, segment, time_ms_);
     while (!scan.is_done()) {
       const auto read = co_await scan.next();
       // The copy will report it.
-      if (!read && read.error().is_lost_object()) co_return segment.end;
+      if (!read && read.error().is_lost_object()) co_return most;
       CO_RETURN_IF_ERROR(read);
     }
-    co_return std::clamp(query_.end_min, scan.seen().end_at_time, segment.end);
+    co_return std::min(std::max(query_.end_min, scan.seen().end_at_time), most);
   }
 
   io::Task<CopyResult<>> cut_at_end() {
@@ -180,6 +194,7 @@ class PastSearch {
   PartitionObjects objects_;
   const base::WallMs time_ms_;
   PastPartition past_;
+  base::Offset end_max_{INT64_MAX};
   base::Offset end_{0};  // The last known record from before the time ends here.
 };
 

@@ -18,6 +18,8 @@ struct PastPartition {
   Manifest manifest;
   End end = End::kOpen;
   std::vector<MissingRange> missing;
+  std::vector<OffsetRange> unlisted;  // No segment had these, and the entry before each spans it.
+  bool ends_by_timestamps = false;    // Neither uploads nor backups show exactly where it ended.
 };
 
 struct PastQuery {
@@ -28,6 +30,7 @@ struct PastQuery {
   base::Offset start_min{0};
   base::Offset end_min{0};
   std::vector<MissingRange> given_up;  // The source's own losses name these.
+  base::Offset end_max{INT64_MAX};     // A later backup shows that the log had not passed this.
 };
 io::Task<CopyResult<PastPartition>> find_past_partition(UndoContext* context, PastQuery query);
 

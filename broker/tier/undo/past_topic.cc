@@ -113,7 +113,9 @@ class TopicSearch {
   io::Task<CopyResult<bool>> had_records(const PastTopic* topic, std::int32_t first,
                                          bool needs_upload) {
     for (std::int32_t index = first; index < topic->topic.partitions(); ++index) {
-      const auto past = co_await find_past_partition(&context_, topic->query(index));
+      PastQuery query = topic->query(index);
+      query.end_max = PastQuery().end_max;  // It is still that of the first later backup.
+      const auto past = co_await find_past_partition(&context_, std::move(query));
       CO_RETURN_IF_ERROR(past);
       const Manifest& manifest = past->manifest;
       if (manifest.name.sequence > 0 && manifest.written_ms <= time_ms_) co_return true;
@@ -163,6 +165,8 @@ PastQuery PastTopic::query(std::int32_t partition) const {
     query.start_min = base::Offset(before.partitions(partition).start());
     query.end_min = base::Offset(before.partitions(partition).end());
   }
+  if (partition < after.partitions_size() && after.partitions(partition).has_end())
+    query.end_max = base::Offset(after.partitions(partition).end());
   return query;
 }
 

@@ -80,10 +80,9 @@ class TopicRestorer::Attempt {
       topic.set_leader_epoch(std::max(topic.leader_epoch(), manifest->name.leader_epoch.value()));
     }
     if (context_.copied_segments == 0 && missing_count_ > 0) {
-      const meta::Loss first = meta::loss_of(outcome_.losses(0));
       co_return copy_error(
           "The bucket has none of the topic's records. The first missing ones are " +
-          first.subject() + ". " + first.message);
+          first_missing_);
     }
     configs.put(topic);
     co_return co_await finish(configs.notes());
@@ -93,6 +92,10 @@ class TopicRestorer::Attempt {
     std::string message = "The topic was created with " + amount() +
                           ", and with the configs of the backup of " +
                           text::format_when(source_.backup_ms) + "." + notes;
+    if (guessed_count_ > 0) {
+      message += " The records' timestamps decided the end of " + std::to_string(guessed_count_) +
+                 (guessed_count_ == 1 ? " partition." : " partitions.");
+    }
     if (missing_count_ > 0)
       message += " Records are or may be missing, and `moldau loss list` names them.";
     if (missing_count_ > undo_limits::kLossesMax) {
@@ -115,7 +118,9 @@ class TopicRestorer::Attempt {
         .target = {.topic = restore_.name, .topic_id = restore_.topic_id, .partition = partition_},
         .manifest = std::move(past->manifest),
         .name = name,
-        .now = node_.clock.wall_ms()};
+        .now = node_.clock.wall_ms(),
+        .unlisted = std::move(past->unlisted)};
+    if (past->ends_by_timestamps) ++guessed_count_;
     auto cloned = co_await clone_partition(&context_, std::move(order));
     CO_RETURN_IF_ERROR(cloned);
     for (const MissingRange& range : cloned->missing) note_missing(range);
@@ -251,6 +256,8 @@ class TopicRestorer::Attempt {
     node_.diag.warn("restore", "records are not restored",
                     {{"records", loss.subject()}, {"why", range.why}});
     if (missing_count_++ < undo_limits::kLossesMax) *outcome_.add_losses() = meta::record_of(loss);
+    loss.topic = restore_.source_name;
+    if (missing_count_ == 1) first_missing_ = loss.subject() + ". " + range.why;
   }
 
   std::string amount() const {
@@ -305,6 +312,8 @@ class TopicRestorer::Attempt {
   std::int32_t partition_ = 0;
   std::optional<base::WallMs> silent_since_ms_;  // The source first failed to answer at this time.
   std::size_t missing_count_ = 0;
+  std::string first_missing_;
+  std::size_t guessed_count_ = 0;
   proto::ReportTopicRestoreRequest outcome_;
   io::TaskScope scope_;
 };

@@ -63,7 +63,8 @@ class Undo : public ::testing::Test {
     return await(find_past_partition(&context, {.origin = source,
                                                 .generations = {{1, time}},
                                                 .end_min = base::Offset(end_min),
-                                                .given_up = given_up}))
+                                                .given_up = given_up,
+                                                .end_max = end_max}))
         .value();
   }
   CopyResult<ClonedPartition> clone(const Manifest& from) {
@@ -99,6 +100,7 @@ class Undo : public ::testing::Test {
   const SegmentOrigin source{.topic = "old", .topic_id = {1, 1}};
   const PartitionKeys keys{"", "old", {1, 1}, 0};
   std::vector<MissingRange> given_up;
+  base::Offset end_max{INT64_MAX};
   Manifest manifest{.name = {.generation = 1}, .topic_id = {1, 1}};
 };
 
@@ -182,13 +184,32 @@ TEST_F(Undo, ARepetitionWritesOnlyThePageAndTheManifest) {
 
 TEST_F(Undo, NamesMissingAndDamagedSegments) {
   upload(6);
-  bucket.objects.erase(keys.indexes(manifest.tail[0]));
+  bucket.objects.erase(keys.log(manifest.tail[0]));
   bucket.objects[keys.log(manifest.tail[2])].bytes[100] ^= 1;
-  bucket.objects[keys.indexes(manifest.tail[3])].bytes[0] ^= 1;
+  bucket.objects[keys.log(manifest.tail[3])].bytes[100] ^= 1;
   bucket.objects[keys.log(manifest.tail[5])].bytes.pop_back();
   const ClonedPartition cloned = clone(manifest).value();
   EXPECT_EQ(ranges(cloned.missing), (Ranges{{0, 10}, {20, 40}, {50, 60}}));
   EXPECT_EQ(cloned.manifest.totals().segments, 2U);
+}
+
+TEST_F(Undo, RebuildsLostIndexes) {
+  upload(3);
+  bucket.objects[keys.indexes(manifest.tail[1])].bytes[0] ^= 1;
+  bucket.objects.erase(keys.indexes(manifest.tail[2]));
+  const Manifest old = past(245).manifest;
+  const ClonedPartition cloned = clone(old).value();
+  EXPECT_EQ(ranges(cloned.missing), Ranges());
+  EXPECT_EQ(cloned.manifest.end.value(), 25);
+  EXPECT_EQ(batches(cloned.manifest), batches(old));
+}
+
+TEST_F(Undo, ALaterBackupOverrulesTimestamps) {
+  upload(2);
+  end_max = base::Offset(12);
+  EXPECT_EQ(past(195).manifest.end, end_max);
+  EXPECT_TRUE(past(195).ends_by_timestamps);
+  EXPECT_FALSE(past(195, 12).ends_by_timestamps);
 }
 
 TEST_F(Undo, FailsWithoutPermissionAndWaitsWithoutOwnership) {

@@ -32,6 +32,8 @@ bool Loss::has_cause_of(const Loss& other) const {
 }
 
 bool Loss::covers(const Loss& other) const {
+  // Whoever gives up a gap must see exactly which records are missing.
+  if (kind == LossKind::kGap && (start != other.start || end != other.end)) return false;
   return start <= other.start && other.end <= end && has_cause_of(other);
 }
 

@@ -29,7 +29,7 @@ class LossChanges {
 
   void close_gap(std::int64_t id) {
     const auto gap = std::ranges::find(all_, id, &Loss::id);
-    if (gap != all_.end() && gap->kind == LossKind::kGap && !gap->is_acknowledged) remove(gap);
+    if (gap != all_.end() && gap->kind == LossKind::kGap) remove(gap);
   }
 
   void add(Loss loss) {

@@ -70,6 +70,15 @@ TEST_F(Losses, AGapNeedsToBeGivenUpExplicitly) {
   EXPECT_EQ(open_count(), 0);
 }
 
+// Goal: giving up a gap says nothing about a part of it, or about the time after its withdrawal.
+TEST_F(Losses, AGapIsGivenUpOnlyOnce) {
+  report(LossKind::kGap, 10, 40);
+  EXPECT_EQ(acknowledge({1}, true), ErrorCode::kNone);
+  report(LossKind::kGap, 10, 20);
+  report(LossKind::kGap, 10, 40, 1, 1);
+  EXPECT_EQ(open_count(), 2);
+}
+
 // Goal: the metadata stays bounded, and forgets only what was acknowledged.
 TEST_F(Losses, OnlyAcknowledgedLossesMakeRoom) {
   report(LossKind::kCut, 0, 10, meta::kLossesMax + 1);
