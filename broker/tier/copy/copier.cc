@@ -177,8 +177,9 @@ void Copier::want_audits(base::WallMs now) {
   for (const auto& [id, loss] : image->losses()) {
     if (loss->kind != meta::LossKind::kGap || loss->is_acknowledged) continue;
     want_audit(*loss);
-    // No consumer waits for a topic that is deleted.
-    if (image->topic(loss->topic_id) == nullptr) {
+    // No consumer waits for a topic that is deleted. A restore records gaps before their topics.
+    const meta::Bucket* bucket = image->bucket();
+    if (bucket != nullptr && !bucket->is_restoring() && image->topic(loss->topic_id) == nullptr) {
       close_gaps(loss->topic_id, loss->partition,
                  [](const meta::Loss& gap) { return !gap.is_acknowledged; });
     }
