@@ -20,6 +20,7 @@ from harness.wait import until
 from tiered.backups import PROMPT, await_backup
 
 HISTORY = numbered(3, "history")
+OLDER = "is older than its backup"
 CONTROLLERS = "Back up and restore the controllers"
 
 
@@ -46,6 +47,11 @@ class TieredCluster(RecoveryCluster):
         until("no broker has a record", WAIT, retry_on=(FileNotFoundError,), condition=lambda: not any(
             os.path.getsize(path) for broker in self.brokers for path in segments(broker, topic)))
         self.moldau("topic", "alter", topic, "-c", "local.retention.ms=-2")
+
+    def await_healthy(self) -> None:
+        """Restored controllers report a loss, which `follow` checks at the end."""
+        until("the cluster is healthy", WAIT, lambda: self.is_healthy() or (
+            self.findings() == ["records-lost"] and all(OLDER in loss["message"] for loss in self.losses())))
 
     def losses(self) -> list[dict[str, Any]]:
         return list(json.loads(self.attempt("loss", "list", "--json").stdout)["losses"])
@@ -168,7 +174,7 @@ def follow(heading: str, test: Callable[..., None], sites: TieredSites) -> None:
     equal(cluster.consume("orders"), kept, "the records in the bucket")
     if heading == CONTROLLERS and test is not lose_all_disks:
         for loss in cluster.losses():
-            check("is older than its backup" in loss["message"], str(loss))
+            check(OLDER in loss["message"], str(loss))
     else:
         equal(cluster.losses(), [], "the losses")
 
