@@ -152,7 +152,7 @@ def controllers_forget_the_topic(procedure: Procedure, site: TieredSite) -> None
     await_backup(cluster.broker(1))
     before = datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds")
     procedure.run(cluster)
-    await_ready(cluster)
+    cluster.broker(1).await_ready()
     until("the difference is reported", WAIT, lambda: "has the topic orders" in str(cluster.losses()))
     restored = cluster.attempt("topic", "restore", "orders", "--time", before)
     check("offsets from 3" in restored.stdout + restored.stderr, f"later records should count as missing: {restored}")
