@@ -49,7 +49,8 @@ class OwnersRun {
     for (int count = 0; count <= 2 && !world_.failed(); ++count) {
       if (count > 0) (this->*kDeeds[random_.below(kDeeds.size())])();
       original_.await_uploads();
-      world_.run_for(seconds(3));  // The backup catches up, and local segments are freed.
+      // The backup catches up, and local segments are freed.
+      world_.run_for(backup_interval_ + milliseconds(500));
     }
     original_.check_has_records_of(original_);
     // The bucket alone must have the records too.
@@ -72,7 +73,7 @@ class OwnersRun {
   Tenant& add_tenant(std::int32_t brokers) {
     config::GivenValues settings;
     settings["moldau.s3.owner.timeout.ms"].value = std::to_string(kTenantTimeout.count());
-    settings["moldau.s3.backup.interval.ms"].value = "2500";
+    settings["moldau.s3.backup.interval.ms"].value = std::to_string(backup_interval_.count());
     settings["log.retention.check.interval.ms"].value = "500";
     const std::string name = "t" + std::to_string(tenants_.size() + 1);
     return *tenants_.emplace_back(
@@ -222,6 +223,8 @@ class OwnersRun {
   // The world's checks refer to every cluster, so removed ones stay too.
   std::vector<std::unique_ptr<Tenant>> tenants_;
   const std::int32_t broker_count_;
+  // Each backup makes the brokers look for a successor, so only a long interval tests the lease.
+  const milliseconds backup_interval_{world_.random("backup interval").chance(1, 2) ? 2500 : 8000};
   Tenant& original_;
   std::string writer_;
   std::string successor_;          // It becomes the writer with its first write.
