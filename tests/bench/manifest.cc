@@ -34,6 +34,7 @@ bool grow(tier::Manifest& manifest, std::int64_t days, const std::string& folder
   base::Offset merge_from = manifest.end;
   for (base::WallMs now = manifest.written_ms - (days * kDayMs); now < manifest.written_ms;
        now += kUploadIntervalMs) {
+    manifest.tail.reserve(tier::kPageEntries + 1);  // Each append would copy it otherwise.
     segment.start = manifest.end;
     segment.end = manifest.end + 900;
     segment.id = next_id();
