@@ -178,7 +178,8 @@ TEST_F(RemoteApi, ReportsADamagedManifest) {
   };
   flip();
   restart_cold();
-  world.run_for(11s);  // A restarted leader first waits for its manifest.
+  world.run_for(11s);  // A restarted leader waits for its manifest until the next request.
+  EXPECT_EQ(fetch_from({"t"}, {}).partitions, Texts{"NOT_LEADER_OR_FOLLOWER"});
   EXPECT_EQ(fetch_from({"t"}, {}).partitions, Texts{"KAFKA_STORAGE_ERROR"});
   flip();
   EXPECT_EQ(fetch_from({"t"}, {.max_wait_ms = 60'000}).partitions, Texts{"0"});
