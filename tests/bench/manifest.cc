@@ -1,7 +1,7 @@
 // bench_manifest FOLDER DAYS: gives the manifest in FOLDER/manifest, which has no pages yet, the
 // entries that a slow partition gets in so many days with the default configs, and writes its pages
-// beside it. `./dev bench tiered` measures the memory that they take, because it cannot wait a
-// year.
+// beside it. It prints the name of the last indexes. `./dev bench tiered` measures the memory that
+// they take, because it cannot wait a year.
 #include "broker/tier/core/manifest.h"
 
 #include <cstdio>
@@ -59,6 +59,7 @@ bool grow(tier::Manifest& manifest, std::int64_t days, const std::string& folder
     const std::string key = keys.object(tier::KeyKind::kPage, page.start, page.id);
     if (!write_file(folder + key.substr(keys.folder().size()), encode_page(page))) return false;
   }
+  std::puts(keys.indexes(manifest.tail.back()).substr(keys.folder().size()).c_str());
   return write_file(folder + "manifest", encode_manifest(manifest));
 }
 

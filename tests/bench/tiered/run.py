@@ -223,13 +223,17 @@ def measure_reads(bench: Bench) -> Figures:
 def grow_manifests(bench: Bench, prefix: str) -> None:
     """Adds a year's entries to the newest manifest of each partition. Their segments do not exist."""
     newest: dict[str, str] = {}
+    indexes: dict[str, str] = {}
     for key in sorted(bench.minio.objects(prefix)):
+        if key.endswith(".indexes"):
+            indexes[key.rpartition("/")[0] + "/"] = key
         if "/manifests/" in key and key.endswith(".manifest"):
             newest.setdefault(key.partition("manifests/")[0], key)
     for partition, key in newest.items():
         folder = Path(bench.sites.new_folder())
         (folder / "manifest").write_bytes(bench.minio.get(key))
-        run([str(bench.sites.binaries / "bench_manifest"), str(folder), "365"])
+        last = run([str(bench.sites.binaries / "bench_manifest"), str(folder), "365"]).out.strip()
+        bench.minio.put(partition + last, bench.minio.get(indexes[partition]))  # A restore reads its producers.
         for page in folder.glob("*.page"):
             bench.minio.put(partition + page.name, page.read_bytes())
         bench.minio.put(key, (folder / "manifest").read_bytes())
