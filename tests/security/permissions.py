@@ -10,7 +10,8 @@ COLUMNS = ["api", "topic", "group", "transaction", "cluster", "note"]
 
 
 def rows() -> list[dict[str, str]]:
-    table = re.findall(r"\{(\.api = .*?)\}", (ROOT / "broker/api/security/permissions.h").read_text(), re.S)
+    source = re.sub(r'"\n +"', "", (ROOT / "broker/api/security/permissions.h").read_text())  # Long notes are split.
+    table = re.findall(r"\{(\.api = .*?)\}", source, re.S)
     return [
         {key: text or word for key, text, word in re.findall(r'\.(\w+) =\s+(?:"(.*?)"|k(\w+))', row)} for row in table
     ]
