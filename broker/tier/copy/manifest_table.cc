@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/tier/core/manifest.h"
+
 namespace broker::tier {
 
 ManifestTable::Found ManifestTable::find(const base::Uuid& topic_id, std::int32_t partition) {
