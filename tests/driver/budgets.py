@@ -32,10 +32,10 @@ EXTENDED = {
     "tiered": 90,
     "console": 60,
     "chart": 10,
+    "analysis": 300,  # It precedes the simulator, whose time limits also run while the suites use both cores.
     "sim": 600,
     "parsers": 30,
     "fuzz": 80,
-    "analysis": 300,
 }
 
 

@@ -23,7 +23,7 @@ FEWER = {"metadata-each-operation": 15, "node-moves": 5, "node-each-operation": 
          "tiered-owners": 6, "tiered-idle": 1, "slow-follower": 3, "absences": 7,
          "refused-batch": 3, "replaced-coordinator": 5, "full-coordinators": 5}
 STORAGE = ("node", "metadata", "rot", "tiered", "damaged", "deletions", "lookups", "restores", "upgrade")  # Prefixes.
-SECONDS_MAX = 3000  # These run with a low priority, and get little time until the other suites have ended.
+SECONDS_MAX = 1200
 IS_SANITIZED = bool(os.environ.get("MOLDAU_SANITIZER"))
 
 
