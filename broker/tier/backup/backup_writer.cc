@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "broker/tier/backup/leader_offsets.h"
-#include "broker/tier/backup/newer_backups.h"
 #include "broker/tier/backup/prefix_history.h"
 #include "broker/tier/core/backup_defaults.h"
 #include "broker/tier/core/connect_tables.h"
@@ -82,7 +81,7 @@ void add_settings(const Node& node, const meta::Image& image, const meta::Bucket
     entry->set_value(value);
   }
   backup.set_ends_restore(bucket.is_restoring());
-  backup.set_mark(backup_mark(bucket));
+  backup.set_mark(bucket.backup_mark);
   backup.set_first_generation(generations_of(bucket, false).back().generation);
   backup.set_backup_retention_ms(node.config.tier->backup_retention_ms);
   backup.set_deleted_retention_ms(node.config.tier->deleted_retention_ms);
@@ -131,14 +130,14 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
   const base::WallMs time_ms = node.clock.wall_ms();
   add_settings(node, *image, bucket, *backup);
   meta::Bucket next = bucket;
-  if (!bucket.is_restoring() && image->level() >= base::kLossLevel) raise_backup_mark(next);
+  if (!bucket.is_restoring() && image->level() >= base::kLossLevel) ++next.backup_mark;
 
   auto encode = [=, must_write = !is_previous_newest_]() -> Try<std::string> {
     backup->MergeFrom(backup_of(*image));
     keep_earlier_groups(lacks_groups ? *previous : proto::Backup::default_instance(), *backup);
     if (const auto why = why_too_large(*backup)) return try_later(*why);
     const bool has_changed = backup->SerializeAsString() != previous->SerializeAsString();
-    if (has_changed) backup->set_mark(backup_mark(next));
+    if (has_changed) backup->set_mark(next.backup_mark);
     return must_write || has_changed ? encode_backup(backup->SerializeAsString()) : "";
   };
   auto bytes = co_await io::run_blocking(calls_.home(), std::move(encode));
@@ -148,7 +147,7 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
     // The name has the time at which the reads ended, and the role may have moved during them.
     proto::AlterBucketRequest request;
     request.set_as_backup_broker(true);
-    if (backup->mark() != backup_mark(bucket)) *request.mutable_next() = meta::record_of(next);
+    if (backup->mark() != bucket.backup_mark) *request.mutable_next() = meta::record_of(next);
     good = co_await calls_.alter(bucket, std::move(request));
     if (good) good = co_await write(bucket.generation, time_ms, std::move(*bytes));
     if (!good) co_return std::unexpected(good.error());

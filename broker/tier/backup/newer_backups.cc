@@ -50,7 +50,7 @@ io::Task<Try<void>> report_generation(BucketCalls& calls, meta::Bucket bucket,
   const BackupName newest = names.front();
   const bool is_left = newest.generation > bucket.generation ||
                        (has_left_generation(bucket) && bucket.ancestors.front().until_ms != 0);
-  if (!is_left && backup.mark() <= backup_mark(bucket)) co_return Try<void>();
+  if (!is_left && backup.mark() <= bucket.backup_mark) co_return Try<void>();
   // This fails if another broker of this cluster has raised the mark meanwhile.
   CO_RETURN_IF_ERROR(co_await calls.alter(bucket, {}));
   const std::string time = text::format_when(newest.time_ms);

@@ -176,7 +176,7 @@ io::Task<Try<void>> PrefixKeeper::record_location(meta::ImagePtr image) {
     }
     if (former->restore_stage == RestoreStage::kDone) next.restore_stage = RestoreStage::kDone;
   }
-  if (former) next.restored_ms = backup_mark(*former);
+  if (former) next.backup_mark = former->backup_mark;
   next.owner_id = former ? former->owner_id : base::Uuid::random(calls_.client().random());
   if (should_begin_restore(*image, config)) next.restore_stage = RestoreStage::kRequested;
   if (next.is_restoring() && config.restore_read_only && image->level() >= base::kLossLevel)

@@ -82,7 +82,7 @@ bool PartitionLosses::record_cut(const Manifest& manifest, base::Offset from) {
 }
 
 bool PartitionLosses::record_abort(const OffsetRange& range) {
-  return host_.record_loss(loss_of(LossKind::kCut, range, kOutcomeIsUnknown));
+  return host_.record_loss(loss_of(LossKind::kAborted, range, kOutcomeIsUnknown));
 }
 
 void PartitionLosses::record_drop(const OffsetRange& range) {

@@ -65,10 +65,10 @@ proto::BucketRecord record_of(const Bucket& bucket) {
     ancestor->set_until_ms(each.until_ms);
   }
   record.set_access(std::to_underlying(bucket.access));
+  record.set_backup_mark(bucket.backup_mark);
   // Even an empty message would need the feature version of these fields.
   if (!bucket.session.is_zero()) to_proto(bucket.session, record.mutable_session());
-  if (!bucket.join_request.is_zero())
-    to_proto(bucket.join_request, record.mutable_former_session());
+  if (!bucket.join_request.is_zero()) to_proto(bucket.join_request, record.mutable_join_request());
   for (const TopicRestore& each : bucket.topic_restores)
     put_topic_restore(each, *record.add_topic_restores());
   return record;
@@ -87,7 +87,8 @@ Bucket bucket_of(const proto::BucketRecord& record) {
                 .restored_ms = record.restored_ms(),
                 .access = static_cast<BucketAccess>(record.access()),
                 .session = from_proto(record.session()),
-                .join_request = from_proto(record.former_session())};
+                .join_request = from_proto(record.join_request()),
+                .backup_mark = record.backup_mark()};
   for (const proto::TopicRestore& each : record.topic_restores())
     bucket.topic_restores.push_back(topic_restore_of(each));
   for (const proto::BucketAncestor& each : record.ancestors())

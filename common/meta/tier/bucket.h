@@ -84,6 +84,9 @@ struct Bucket {
   // It tells apart the clusters that run on copies of the same volumes. `high` counts the sessions.
   base::Uuid session;
   base::Uuid join_request;  // A broker that starts sets it, and a member of the session clears it.
+  // It rises before each changed backup is written, so a backup with a higher mark is newer than
+  // the metadata.
+  std::int64_t backup_mark = 0;
   std::vector<TopicRestore> topic_restores;
   friend bool operator==(const Bucket&, const Bucket&) = default;
 

@@ -22,6 +22,10 @@ std::string_view name_of(LossKind kind) {
       return "application";
     case LossKind::kSkipped:
       return "skipped";
+    case LossKind::kAborted:
+      return "aborted";
+    case LossKind::kUnclean:
+      return "unclean";
   }
   return "other";
 }

@@ -34,6 +34,8 @@ enum class LossKind : std::uint8_t {
   kNotRestored = 3,  // A restore has not brought them back.
   kApplication = 4,  // After a restore, an application's state does not match its records.
   kSkipped = 5,      // No replica has them any more, and consumers skip them.
+  kAborted = 6,      // A transaction was aborted, because its marker is missing.
+  kUnclean = 7,      // A replica that may have lacked them has become the leader.
 };
 // Returns the fixed word that programs see, such as "gap".
 std::string_view name_of(LossKind kind);
