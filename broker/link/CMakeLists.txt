@@ -5,6 +5,7 @@ moldau_library(broker_link
     # fetch
     core/mirror_progress.cc fetch/mirror_feed.cc fetch/mirror_loops.cc fetch/mirror_set.cc fetch/mirror_set_problems.cc
     fetch/mirror_set_source.cc fetch/mirror_set_starts.cc core/tombstone_check.cc fetch/mirror_set_tombstones.cc
+    core/source_gap.cc fetch/mirror_set_gaps.cc
 
     # forward
     core/direct_writes.cc core/forward_answer.cc core/forward_queue.cc core/mirror_write.cc
@@ -26,7 +27,7 @@ moldau_library(broker_link
 moldau_test(broker_link_test
   SOURCES
     # fetch
-    core/mirror_progress_test.cc core/tombstone_check_test.cc fetch/mirror_feed_test.cc
+    core/mirror_progress_test.cc core/source_gap_test.cc core/tombstone_check_test.cc fetch/mirror_feed_test.cc
 
     # forward
     core/forward_queue_test.cc forward/forwarder_test.cc

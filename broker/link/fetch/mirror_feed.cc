@@ -59,6 +59,27 @@ std::optional<Followed> MirrorFeed::check_branch(const LeaderAnswer& answer) {
   return looks_back_ ? std::optional(fetch_again) : std::nullopt;
 }
 
+// A compacted log keeps the marker of every transaction of which it has a batch.
+std::expected<base::Bytes, FeedStop> MirrorFeed::pass_gap(const LeaderAnswer& answer) const {
+  const auto first = record::BatchView::parse(answer.records);
+  if (!first || first->base_offset() <= answer.fetch_offset ||
+      options_.partition->config()->compacts)
+    return {};
+  SourceGap gap{
+      .source_start = answer.log_start, .start = answer.fetch_offset, .end = first->base_offset()};
+  if (options_.gap && options_.gap->start == gap.start && options_.gap->end == gap.end)
+    return options_.gap->with_markers(answer.records);
+  const auto is_read = options_.partition->try_log([&](const Log& log) {
+    for (const ProducerEntry* each : log.producers().with_open_transactions())
+      gap.open.push_back(
+          {each->producer_id, each->producer_epoch, *each->current_txn_first_offset});
+    return true;
+  });
+  if (!is_read) return std::unexpected(FeedStop{.kind = FeedStop::Kind::kStale});
+  if (gap.open.empty() || MUTANT("link-passes-gap-without-markers")) return {};
+  return std::unexpected(FeedStop{.kind = FeedStop::Kind::kOpenAtGap, .gap = std::move(gap)});
+}
+
 Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   using Kind = FeedStop::Kind;
   if (is_stopped_) return {.kind = Followed::Kind::kStale};
@@ -86,6 +107,9 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   }
   const auto completed = tail ? tail->with_markers(own.records, answer.fetch_offset) : std::nullopt;
   if (completed) own.records = *completed;
+  const auto ended = pass_gap(own);
+  if (!ended) return stop_for(ended.error());
+  if (!ended->empty()) own.records = *ended;
   own.log_start = std::min(answer.log_start, options_.start_max);
   own.leader_epoch = options_.leader_epoch;
   Followed followed = options_.partition->mirror.take_from_source(own);

@@ -5,12 +5,14 @@
 
 #include <atomic>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "broker/link/core/source_gap.h"
 #include "broker/link/core/tombstone_check.h"
 #include "broker/partition/partition.h"
 
@@ -24,6 +26,7 @@ struct FeedStop {
     kInsideBatch,  // The source's log starts inside the batch at `batch_start`.
     kNeedsEpoch,   // A batch has `epoch`, and the mirror's leader epoch is not above it.
     kCompacted,    // Records are missing although the feed was told to refuse that.
+    kOpenAtGap,    // The source has a gap, before which transactions are open.
     kImpossible,   // A batch has an offset or an epoch that the source has not reached.
     kAllDeleted,   // The source starts at the mirror's end, perhaps on another branch.
     kLacksLast,    // The source does not have the mirror's last batch.
@@ -37,6 +40,7 @@ struct FeedStop {
   EpochEnd diverging;
   base::Offset batch_start;
   base::LeaderEpoch epoch;
+  SourceGap gap;
 };
 
 class MirrorFeed final : public Follower {
@@ -54,6 +58,7 @@ class MirrorFeed final : public Follower {
     base::Offset start_max{0};
     // These gaps are accepted in spite of refuse_compacted(). It may be null.
     std::shared_ptr<const CheckedTail> checked_tail;
+    std::optional<SourceGap> gap;  // The source has told how its transactions have ended.
     std::shared_ptr<std::atomic<std::uint64_t>> mirrored_bytes;
     // It is called at most once, on the loop's executor.
     std::function<void(FeedStop)> stopped;
@@ -87,6 +92,8 @@ class MirrorFeed final : public Follower {
   Followed stop_for(FeedStop reason);
   // Returns nothing if the answer may be appended.
   std::optional<Followed> check_branch(const LeaderAnswer& answer);
+  // Returns the answer's batches with the markers that a gap before them needs, or no bytes.
+  std::expected<base::Bytes, FeedStop> pass_gap(const LeaderAnswer& answer) const;
 
   const Options options_;
   std::atomic<bool> is_stopped_{false};

@@ -6,6 +6,7 @@
 //   waiting --the source's metadata--> fetching --the feed stops--> waiting, after a pause
 //                                          ├──out of range--> ranging --> cutting or waiting
 //                                          ├──a gap after a long lag--> checking --> waiting
+//                                          ├──a gap in a transaction--> asking --> waiting
 //                                          └──diverged, in a resync--> cutting --> waiting
 #pragma once
 
@@ -27,6 +28,7 @@
 #include "broker/link/link_clients.h"
 #include "broker/link/sync/cluster_reads.h"
 #include "common/base/backoff.h"
+#include "common/client/record_calls.h"
 #include "common/io/task_scope.h"
 #include "common/meta/delta.h"
 #include "proto/link.pb.h"
@@ -60,6 +62,7 @@ class MirrorSet {
     kPaused,    // The source's leader is known, and only asked for its end offset.
     kRanging,   // The source is being asked for its start and end offsets.
     kChecking,  // A TombstoneCheck runs, or waits for its turn.
+    kAsking,    // The source is being asked how the transactions at a gap have ended.
     kCutting,
   };
   struct Item {
@@ -92,6 +95,7 @@ class MirrorSet {
     std::shared_ptr<const CheckedTail> checked_tail;
     std::string missed;
     bool has_check_failed = false;  // Its problem stays in the status during the next one.
+    std::optional<SourceGap> gap;   // The next feed may pass it.
     // In a promotion, nothing has been on its way to the source since then.
     std::optional<base::Instant> idle_since;
 
@@ -168,6 +172,23 @@ class MirrorSet {
   void tend_check(Items::iterator at);
   io::Task<void> check_tombstones(Items::iterator at);
   io::Task<client::Try<void>> read_for_check(Asked asked, std::shared_ptr<TombstoneCheck> check);
+  struct CheckRead {
+    bool is_source = true;
+    base::Offset from;
+    std::int32_t bytes_max = 1;
+    bool is_read_committed = false;
+
+    std::string subject() const;
+  };
+  using CheckAnswer = std::shared_ptr<const client::FetchAnswer>;
+  // The answer may have an error code.
+  io::Task<client::Try<CheckAnswer>> fetch_for_check(Asked asked, CheckRead read);
+
+  // These are in mirror_set_gaps.cc.
+  io::Task<void> ask_about_gap(Asked asked, SourceGap gap);
+  io::Task<client::Try<SourceGap::Marker>> find_marker(Asked asked, const SourceGap* gap,
+                                                       SourceGap::Transaction transaction);
+  io::Task<client::Try<CheckAnswer>> read_committed(Asked asked, base::Offset from);
 
   Node& node_;
   meta::Link link_;

@@ -63,6 +63,9 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
           "The source sends a batch with an offset or a leader epoch that it has not reached.");
     case FeedStop::Kind::kCompacted:
       return on_compacted(at);
+    case FeedStop::Kind::kOpenAtGap:
+      enter(at, Phase::kAsking);
+      return scope_.spawn(ask_about_gap(question_for(at), stop.gap));
     case FeedStop::Kind::kInvalid:
       return halt(at, Reported::INVALID_BATCH,
                   "The source's records cannot be copied: " + stop.why + ".");

@@ -202,6 +202,7 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
           item.is_in(meta::MirrorState::kResyncing) && item.partition->config()->compacts,
       .start_max = item.source_start.confirmed(),
       .checked_tail = item.checked_tail,
+      .gap = std::exchange(item.gap, std::nullopt),
       .mirrored_bytes = parts_.mirrored_bytes,
       .stopped = stopped});
   item.feed->refuse_compacted(may_have_missed_tombstones(item));

@@ -97,45 +97,65 @@ io::Task<void> MirrorSet::check_tombstones(Items::iterator at) {
 
 io::Task<client::Try<void>> MirrorSet::read_for_check(Asked asked,
                                                       std::shared_ptr<TombstoneCheck> check) {
+  if (find(asked.key, asked.turn) == items_.end()) co_return client::Try<void>();
+  const auto bytes = static_cast<std::int32_t>(std::min<std::int64_t>(
+      node_.config.link_fetch_max_bytes,
+      link_.bytes_per_second > 0 ? link_.bytes_per_second / kChecksMax + 1 : INT32_MAX));
+  const CheckRead read{check->next_read()->is_source, check->next_read()->from, bytes};
+  const auto fetched = co_await fetch_for_check(asked, read);
+  if (!fetched) co_return std::unexpected(fetched.error());
+  const CheckAnswer& answer = *fetched;
+  if (read.is_source && answer->error_code == wire::ErrorCode::kOffsetOutOfRange) {
+    std::vector<OffsetQuestion> questions{
+        {asked.question.partition, asked.question.leader, client::kEarliest}};
+    const OffsetAnswers starts =
+        co_await read_offsets(parts_.clients->source(), std::move(questions));
+    const base::Offset start(starts.begin()->second.value_or(-1));
+    if (check->skip_deleted(start)) co_return client::Try<void>();
+  }
+  if (auto good = admin::accepted(read.subject(), answer->error_code); !good) co_return good;
+  if (read.is_source) loops_.throttle().record(std::ssize(answer->records.bytes), home().now());
+  auto take = [check, answer] {
+    return check->take(answer->records.bytes, base::Offset(answer->high_watermark));
+  };
+  if (co_await io::run_blocking(home(), std::move(take))) co_return client::Try<void>();
+  co_return std::unexpected(admin::missing_from_response(read.subject()));
+}
+
+std::string MirrorSet::CheckRead::subject() const {
+  return "offset " + std::to_string(from.value()) +
+         (is_source ? " at the source" : " in this cluster");
+}
+
+io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked asked,
+                                                                         CheckRead read) {
   const auto at = find(asked.key, asked.turn);
-  if (at == items_.end()) co_return client::Try<void>();
-  const TombstoneCheck::Read read = *check->next_read();
+  if (at == items_.end()) co_return std::unexpected(admin::missing_from_response(read.subject()));
   const auto& [topic, index] = asked.question.partition;
   const base::Uuid id = read.is_source ? at->second.mirror().source_topic_id : asked.key.topic_id;
   const ListedTopic::Partition own{node_.broker_id.value(), at->second.leader_epoch.value()};
   const ListedTopic::Partition leader = read.is_source ? asked.question.leader : own;
-  const auto bytes = static_cast<std::int32_t>(std::min<std::int64_t>(
-      node_.config.link_fetch_max_bytes,
-      link_.bytes_per_second > 0 ? link_.bytes_per_second / kChecksMax + 1 : INT32_MAX));
-  client::FetchCall call{.request = {.max_bytes = bytes}};
+  client::FetchCall call{.request = {.max_bytes = read.bytes_max}};
+  if (read.is_read_committed) {
+    call.request.isolation_level = 1;
+    call.request.min_bytes = 1;
+    call.request.max_wait_ms =
+        static_cast<std::int32_t>(kMirrorPauseMax / std::chrono::milliseconds(1));
+  }
   call.add(topic, id,
            {.partition = index,
             .current_leader_epoch = leader.leader_epoch,
             .fetch_offset = read.from.value(),
-            .partition_max_bytes = bytes});
+            .partition_max_bytes = read.bytes_max});
   client::Client& side = read.is_source ? parts_.clients->source() : parts_.clients->local();
   auto reply = co_await side.try_call<wire::FetchResponse>(
       client::Target::broker_id(leader.leader), std::move(call.request),
       home().now() + kSourceFetchTimeout, call.versions, client::Lane::kFetch);
   if (!reply) co_return std::unexpected(reply.error());
-  const std::string subject = "offset " + std::to_string(read.from.value()) +
-                              (read.is_source ? " at the source" : " in this cluster");
   const auto kept = std::make_shared<client::Reply<wire::FetchResponse>>(std::move(*reply));
   const client::FetchAnswer* answer = client::answers_in(kept->body).find(topic, id, index);
-  if (answer == nullptr) co_return std::unexpected(admin::missing_from_response(subject));
-  if (read.is_source && answer->error_code == wire::ErrorCode::kOffsetOutOfRange) {
-    std::vector<OffsetQuestion> questions{{asked.question.partition, leader, client::kEarliest}};
-    const OffsetAnswers starts = co_await read_offsets(side, std::move(questions));
-    const base::Offset start(starts.begin()->second.value_or(-1));
-    if (check->skip_deleted(start)) co_return client::Try<void>();
-  }
-  if (auto good = admin::accepted(subject, answer->error_code); !good) co_return good;
-  if (read.is_source) loops_.throttle().record(std::ssize(answer->records.bytes), home().now());
-  auto take = [check, kept, answer] {
-    return check->take(answer->records.bytes, base::Offset(answer->high_watermark));
-  };
-  if (co_await io::run_blocking(home(), std::move(take))) co_return client::Try<void>();
-  co_return std::unexpected(admin::missing_from_response(subject));
+  if (answer == nullptr) co_return std::unexpected(admin::missing_from_response(read.subject()));
+  co_return CheckAnswer(kept, answer);
 }
 
 }  // namespace broker

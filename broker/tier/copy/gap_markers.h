@@ -1,6 +1,7 @@
-// A transaction that is open before a gap may have lost its marker there. A mirror would then end
-// it with its producer's next marker, and could commit aborted records. So the last offsets of the
-// gap become a segment with such markers. The copier and the restore of a topic both build it here.
+// A transaction that is open before a gap may have lost its marker there. A copy of the log would
+// end it with its producer's next marker, and could commit aborted records. So the last offsets of
+// the gap become a segment with such markers. The copier and the restore of a topic both build it
+// here.
 #pragma once
 
 #include <memory>

@@ -1,0 +1,44 @@
+#include "broker/link/core/source_gap.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "common/record/batch_view.h"
+#include "common/record/control.h"
+
+namespace broker {
+
+base::Bytes SourceGap::with_markers(base::BytesView records) const {
+  std::map<base::ProducerId, Marker> next_markers;
+  record::BatchReader reader(records);
+  while (const auto batch = reader.next()) {
+    if (!batch->is_control()) continue;
+    if (const auto marker = record::parse_end_txn_marker(*batch))
+      next_markers.emplace(batch->producer_id(), marker->commit ? Marker::kCommit : Marker::kAbort);
+  }
+  std::vector<Transaction> ended = open;
+  std::erase_if(ended, [&](const Transaction& each) {
+    const auto next = next_markers.find(each.producer_id);
+    return each.marker == Marker::kNone ||
+           (next != next_markers.end() && next->second == each.marker);
+  });
+  // The gap has room for all that have ended in it, so those that certainly have come first.
+  std::ranges::sort(ended, {}, [&](const Transaction& each) {
+    return std::tuple(each.marker, !next_markers.contains(each.producer_id), each.first_offset);
+  });
+  const auto first = record::BatchView::parse(records);
+  base::Bytes all;
+  for (base::Offset at = start; const Transaction& each : ended) {
+    if (!first || at >= end) break;
+    const base::Bytes marker = record::build_end_txn_marker(
+        {.commit = each.marker == Marker::kCommit}, each.producer_id, each.producer_epoch,
+        first->max_timestamp(), at, first->leader_epoch());
+    all.insert(all.end(), marker.begin(), marker.end());
+    at = at + 1;
+  }
+  all.insert(all.end(), records.begin(), records.end());
+  return all;
+}
+
+}  // namespace broker

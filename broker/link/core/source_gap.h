@@ -1,0 +1,34 @@
+// A source that has lost segments may have lost the markers of transactions with them. A mirror
+// would end such a transaction with its producer's next marker, and could commit aborted records.
+// It therefore asks the source how each one has ended, and writes that marker into the gap. A fetch
+// returns the batches of one segment, so such a gap always precedes a response. This is pure.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "common/base/bytes.h"
+#include "common/base/ids.h"
+
+namespace broker {
+
+struct SourceGap {
+  enum class Marker : std::uint8_t { kAbort, kCommit, kNone };
+  struct Transaction {
+    base::ProducerId producer_id;
+    base::ProducerEpoch producer_epoch;
+    base::Offset first_offset;
+    // A transaction that commits behind the gap may get a marker too, and then has two parts.
+    Marker marker = Marker::kNone;
+  };
+
+  base::Offset source_start;
+  base::Offset start;  // The mirror ends here.
+  base::Offset end;
+  std::vector<Transaction> open;
+
+  // Returns the batches, which begin at `end`, behind the markers that they lack.
+  base::Bytes with_markers(base::BytesView records) const;
+};
+
+}  // namespace broker

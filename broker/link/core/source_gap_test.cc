@@ -1,0 +1,50 @@
+#include "broker/link/core/source_gap.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "common/record/batch_view.h"
+#include "common/record/control.h"
+
+namespace broker {
+namespace {
+
+using GapMarker = SourceGap::Marker;
+
+// Producer n has the nth outcome. The source's next batch is an abort of producer 2, at offset 10.
+std::string markers_in_gap(std::int64_t start, const std::vector<GapMarker>& outcomes) {
+  SourceGap gap{.start = base::Offset(start), .end = base::Offset(10)};
+  for (const GapMarker outcome : outcomes) {
+    const std::int64_t number = std::ssize(gap.open) + 1;
+    gap.open.push_back(
+        {base::ProducerId(number), base::ProducerEpoch(0), base::Offset(number), outcome});
+  }
+  const base::Bytes all = gap.with_markers(
+      record::build_end_txn_marker({.commit = false}, base::ProducerId(2), base::ProducerEpoch(0),
+                                   1000, gap.end, base::LeaderEpoch(4)));
+  std::string text;
+  record::BatchReader reader(all);
+  while (const auto batch = reader.next()) {
+    EXPECT_EQ(batch->leader_epoch().value(), 4);
+    text += std::to_string(batch->base_offset().value()) +
+            (record::parse_end_txn_marker(*batch).value().commit ? " commits " : " aborts ") +
+            std::to_string(batch->producer_id().value()) + "; ";
+  }
+  return text;
+}
+
+TEST(SourceGap, GetsOnlyTheMarkersThatTheSourceLacks) {
+  using enum GapMarker;
+  EXPECT_EQ(markers_in_gap(5, {kNone, kAbort}), "10 aborts 2; ");
+  EXPECT_EQ(markers_in_gap(5, {kCommit, kAbort, kAbort}), "5 aborts 3; 6 commits 1; 10 aborts 2; ");
+}
+
+TEST(SourceGap, GivesItsOffsetsToTransactionsThatHaveCertainlyEnded) {
+  using enum GapMarker;
+  EXPECT_EQ(markers_in_gap(8, {kCommit, kCommit, kAbort}),
+            "8 aborts 3; 9 commits 2; 10 aborts 2; ");
+}
+
+}  // namespace
+}  // namespace broker
