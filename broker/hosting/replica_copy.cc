@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "broker/hosting/tier_epoch.h"
 #include "broker/log/segments/log_base.h"
 #include "broker/partition/log_config.h"
 #include "common/base/check.h"
@@ -251,6 +252,8 @@ io::IoResult<void> ReplicaCopy::flush() {
 }
 
 io::IoResult<void> ReplicaCopy::place() {
+  if (auto noted = copy_tier_epoch(*partition_, future_.log->directory(), services_.disk); !noted)
+    return noted;
   return to_.place_future(future_, from_.id(), services_.clock.wall_ms());
 }
 

@@ -121,5 +121,13 @@ TEST(ReplicaCopy, EndsWithoutSpace) {
   EXPECT_GT(ended, 10);
 }
 
+TEST(ReplicaCopy, TakesTheTierEpochAlong) {
+  Scene scene;
+  ASSERT_TRUE(scene.two.disk.replace_file("/data/t-0/.moldau-tier-epoch", "3\n"));
+  ReplicaCopy copy = scene.copy_to_other();
+  for (int i = 0; i < kStepsMax && !copy.finished(); ++i) copy.step(300);
+  EXPECT_EQ(scene.two.disk.read_file("/other/t-0/.moldau-tier-epoch").value_or(""), "3\n");
+}
+
 }  // namespace
 }  // namespace broker

@@ -10,8 +10,10 @@
 namespace broker {
 namespace {
 
+constexpr const char* kTierEpochFile = "/.moldau-tier-epoch";
+
 std::string tier_epoch_path(const Partition& partition) {
-  return partition.directory()->partition_path(partition.name()) + "/.moldau-tier-epoch";
+  return partition.directory()->partition_path(partition.name()) + kTierEpochFile;
 }
 
 // A note that cannot be read keeps the records.
@@ -33,6 +35,13 @@ bool note_tier_epoch(Partition& partition, const meta::Image& image, io::Disk& d
     return disk.replace_file(tier_epoch_path(partition), std::to_string(topic->tier.epoch) + "\n");
   };
   return partition.directory()->health().with_reserve(write).has_value();
+}
+
+io::IoResult<void> copy_tier_epoch(const Partition& partition, const std::string& folder,
+                                   io::Disk& disk) {
+  if (!disk.exists(tier_epoch_path(partition))) return {};
+  return disk.replace_file(folder + kTierEpochFile,
+                           std::to_string(noted_tier_epoch(partition, disk)) + "\n");
 }
 
 bool has_left_tiering(Partition& partition, const meta::Topic& topic, io::Disk& disk) {
