@@ -113,6 +113,7 @@ void Copier::follow(const meta::Topic& topic, std::int32_t index) {
   led.copier = std::make_unique<PartitionCopier>(
       services_, std::move(partition), state.leader_epoch,
       topic.tier.restored_epoch > base::LeaderEpoch(0), std::move(earlier));
+  led.copier->set_unclean_epoch(state.unclean_leader_epoch);
   if (early_wants_.erase(id) > 0) led.copier->set_wanted();
   consider(id, led);
 }

@@ -17,6 +17,7 @@ PartitionCopier::PartitionCopier(const CopyServices& services, std::shared_ptr<P
       partition_(std::move(partition)),
       epoch_(epoch),
       is_restored_(is_restored),
+      was_elected_uncleanly_(earlier.was_elected_uncleanly),
       backoff_(std::chrono::milliseconds(services.config.retry_backoff_ms),
                std::chrono::milliseconds(services.config.retry_backoff_max_ms)),
       status_{.topic = partition_->topic(),
@@ -40,7 +41,8 @@ PartitionCopier::Handover PartitionCopier::hand_over(base::LeaderEpoch next_epoc
   // If epochs were skipped, another broker may have led in between.
   const bool is_stored_so = manifest_ == nullptr || served_ == manifest_;
   return {.manifest = next_epoch == epoch_ + 1 && is_stored_so ? served_ : nullptr,
-          .reused_epoch_start = reused_epoch_start_};
+          .reused_epoch_start = reused_epoch_start_,
+          .was_elected_uncleanly = was_elected_uncleanly_};
 }
 
 Step PartitionCopier::next_step() {
@@ -65,6 +67,7 @@ Step PartitionCopier::next_step() {
       step = Step::kNone;
     }
   }
+  if (unclean_epoch_ > base::LeaderEpoch(0)) report_unclean_election(partition_->tiers.state());
   publish(step == Step::kNone && !is_running_ ? partition_->tiers.state() : state);
   return step;
 }

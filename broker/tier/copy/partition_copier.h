@@ -70,6 +70,7 @@ class PartitionCopier {
   struct Handover {
     std::shared_ptr<const Manifest> manifest;
     std::optional<base::Offset> reused_epoch_start;
+    bool was_elected_uncleanly = false;
   };
   PartitionCopier(const CopyServices& services, std::shared_ptr<Partition> partition,
                   base::LeaderEpoch epoch, bool is_restored, Handover earlier);
@@ -106,6 +107,11 @@ class PartitionCopier {
   std::shared_ptr<const Manifest> current_manifest() const { return agrees_ ? served_ : nullptr; }
   Handover hand_over(base::LeaderEpoch next_epoch) const;
   void set_due_end(base::Offset end) { due_end_ = end; }
+  // This is the epoch of the partition's last unclean election, or 0.
+  void set_unclean_epoch(base::LeaderEpoch epoch) {
+    unclean_epoch_ = epoch;
+    if (epoch == epoch_ && epoch.value() > 0) was_elected_uncleanly_ = true;
+  }
   // A client waits for the manifest. This lasts until it is loaded and agrees with the log.
   void set_wanted() { is_wanted_ = true; }
   bool is_wanted() const { return is_wanted_; }
@@ -136,6 +142,7 @@ class PartitionCopier {
   CopyResult<Loaded> reach_restored_end(Loaded loaded);
   bool pass_gap(const TierState& state);
   void report_gap(const TierState& state);
+  void report_unclean_election(const TierState& state);
   Step mend_missing(const TierState& state);
   io::Task<CopyResult<>> audit();
   io::Task<CopyResult<>> add_damaged_indexes(std::vector<RemoteSegment>* unindexed);
@@ -185,6 +192,9 @@ class PartitionCopier {
   const base::LeaderEpoch epoch_;
   const bool is_restored_;
   std::int64_t generation_ = 0;
+  // These two are reset once the election is reported.
+  base::LeaderEpoch unclean_epoch_{0};
+  bool was_elected_uncleanly_ = false;
 
   std::shared_ptr<const Manifest> manifest_;  // is the last one loaded or committed, or null
   std::shared_ptr<const Manifest> served_;

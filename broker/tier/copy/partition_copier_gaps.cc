@@ -113,6 +113,23 @@ void PartitionCopier::report_gap(const TierState& state) {
   fail(why + " See `moldau loss list`.");
 }
 
+// The elected leader reports it once its log has taken what it can from the bucket. That one may
+// die first, so its successors do too, unless the manifest is from after the election.
+void PartitionCopier::report_unclean_election(const TierState& state) {
+  if (!state.leads || state.awaits_manifest || (!was_elected_uncleanly_ && manifest_ == nullptr))
+    return;
+  const bool is_new = was_elected_uncleanly_ || (manifest_->name.sequence > 0 &&
+                                                 manifest_->name.leader_epoch < unclean_epoch_);
+  // A mirror fetches what it lacks from its source.
+  if (is_new && state.is_tiered && !partition_->is_mirror()) {
+    const auto before =
+        partition_->end_of_epoch((was_elected_uncleanly_ ? epoch_ : unclean_epoch_) - 1);
+    losses_.record_unclean_election(unclean_epoch_, before ? before->start : state.end);
+  }
+  was_elected_uncleanly_ = false;
+  unclean_epoch_ = base::LeaderEpoch(0);
+}
+
 void PartitionCopier::want_audit() {
   const auto pause = std::chrono::milliseconds(services_.config.task_interval_ms);
   audit_at_ = std::min(audit_at_, audited_at_ + pause);

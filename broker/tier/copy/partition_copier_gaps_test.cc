@@ -152,6 +152,37 @@ TEST_F(Gaps, LostIndexesCostNoRecords) {
   EXPECT_EQ(count_keys(".indexes"), 6U);
 }
 
+TEST_F(Gaps, ARestoredPartitionServesThoughItsLastSegmentCannotBeIndexed) {
+  shrink_isr(3);
+  const RemoteSegment last = copy_first(7).copier.manifest()->tail.back();
+  bucket.objects.erase(keys.indexes(last));
+  bucket.objects.at(keys.log(last)).bytes.back() ^= 1;
+  run(restore(1000, 0));
+  EXPECT_EQ(std::tuple(open_losses(), extent()), std::tuple("gap: t-0, offsets 4 to 5", "0 6 6"));
+}
+
+// Goal: it is reported once, from where the bucket ends, and also if the elected leader dies first.
+TEST_F(Gaps, AnUncleanElectionIsALoss) {
+  shrink_isr(3);
+  copy_first(7);
+  elect_uncleanly(3);
+  const auto lead = [this, unclean_epoch = role.set.leader_epoch] {
+    role.set.leader_epoch = role.set.leader_epoch + 1;
+    ++role.set.partition_epoch;
+    tell(leader());
+    TestCopier& copier = start_copier();
+    copier.copier.set_unclean_epoch(unclean_epoch);
+    run(copier);
+    commit(4);
+    run(copier);
+  };
+  lead();
+  EXPECT_EQ(open_losses(), "unclean: t-0, offsets from 6");
+  losses.clear();
+  lead();
+  EXPECT_EQ(open_losses(), "");
+}
+
 TEST_F(Gaps, TheLeaderWritesAgainWhatItStillHas) {
   TestCopier& copier = copy_first(11);
   erase_segment(copier, 4);

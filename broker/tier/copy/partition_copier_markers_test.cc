@@ -26,6 +26,15 @@ class LostMarkers : public broker::test::Copying {
     write(record::build_end_txn_marker({.commit = commits}, base::ProducerId(producer),
                                        base::ProducerEpoch(0), 1000));
   }
+  broker::test::TestCopier& lose_markers() {
+    auto& copier = copy_first(7);
+    free_copied(leader());
+    for (const int offset : {2, 3})
+      bucket.objects.erase(keys.log(*copier.copier.manifest()->find(base::Offset(offset))));
+    copier.copier.want_audit();
+    run(copier);
+    return copier;
+  }
   std::string markers_at(broker::test::TestCopier& copier, std::int64_t offset) {
     std::string markers;
     const std::string key = keys.log(*copier.copier.manifest()->find(base::Offset(offset)));
@@ -65,12 +74,7 @@ TEST_F(LostMarkers, TakeThePlaceOfMissingSegments) {
   for (const int producer : {1, 2}) begin(producer);
   end(1, false);
   end(2, true);
-  auto& copier = copy_first(7);
-  free_copied(leader());
-  for (const int offset : {2, 3})
-    bucket.objects.erase(keys.log(*copier.copier.manifest()->find(base::Offset(offset))));
-  copier.copier.want_audit();
-  run(copier);
+  auto& copier = lose_markers();
   ASSERT_EQ(open_losses(), "gap: t-0, offsets 2 to 4");
   losses.front().is_acknowledged = true;
   run(copier);
@@ -82,12 +86,7 @@ TEST_F(LostMarkers, TakeThePlaceOfMissingSegments) {
 TEST_F(LostMarkers, AGapSaysThatRecordsWithoutIndexesStillExist) {
   for (const int producer : {1, 2}) begin(producer);
   for (const int producer : {1, 2}) end(producer, false);
-  auto& copier = copy_first(7);
-  free_copied(leader());
-  for (const int offset : {2, 3})
-    bucket.objects.erase(keys.log(*copier.copier.manifest()->find(base::Offset(offset))));
-  copier.copier.want_audit();
-  run(copier);
+  auto& copier = lose_markers();
   losses.at(0).is_acknowledged = true;
   run(copier);
   bucket.objects.erase(keys.indexes(*copier.copier.manifest()->find(base::Offset(1))));

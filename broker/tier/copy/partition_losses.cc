@@ -91,6 +91,17 @@ void PartitionLosses::record_drop(const OffsetRange& range) {
                             "moldau.remote.when.full=drop-oldest, so consumers skip them."));
 }
 
+void PartitionLosses::record_unclean_election(base::LeaderEpoch epoch, base::Offset from) {
+  const Loss loss = loss_of(LossKind::kUnclean, {from, Loss::kUnknownEnd},
+                            "In leader epoch " + std::to_string(epoch.value()) +
+                                ", no replica was known to have all records. Any that the new "
+                                "leader lacked and that were "
+                                "not uploaded are lost, and new records take their offsets.");
+  const auto is_same = [&](const Loss& known) { return known.has_cause_of(loss); };
+  if (std::ranges::none_of(host_.losses_of(topic_id_, partition_), is_same))
+    host_.record_loss(loss);
+}
+
 Loss PartitionLosses::loss_of(LossKind kind, const OffsetRange& range, std::string message) const {
   return {.kind = kind,
           .topic = topic_,

@@ -52,6 +52,8 @@ class PartitionLosses {
   // Does the same for a transaction in these offsets whose outcome is unknown.
   bool record_abort(const OffsetRange& range);
   void record_drop(const OffsetRange& range);
+  // The replica that began to lead in `epoch` may have lacked the records from `from` on.
+  void record_unclean_election(base::LeaderEpoch epoch, base::Offset from);
 
  private:
   meta::Loss loss_of(meta::LossKind kind, const OffsetRange& range, std::string message) const;

@@ -1,5 +1,7 @@
-// How the indexes of a partition's segments are read, and how its batches stand in for lost ones.
+// How the indexes of a partition's segments are read, and how lost ones are rebuilt from the
+// batches.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "broker/producer/log_snapshot.h"
@@ -86,6 +88,7 @@ io::Task<CopyResult<std::shared_ptr<ProducerStates>>> PartitionObjects::producer
     std::shared_ptr<const Manifest> manifest, base::Offset end) {
   const auto producers = std::make_shared<ProducerStates>(ProducerStates::Options{});
   std::vector<const RemoteSegment*> replayed;  // The newest comes first.
+  std::set<base::Uuid> unindexed;
   for (const RemoteSegment* segment = manifest->find(end - 1); segment != nullptr;
        segment = manifest->find(segment->start - 1)) {
     if (const IndexRange& snapshot = segment->indexes.producers; snapshot.size > 0) {
@@ -93,6 +96,7 @@ io::Task<CopyResult<std::shared_ptr<ProducerStates>>> PartitionObjects::producer
       if (!object && !object.error().is_lost_object()) co_return std::unexpected(object.error());
       if (object && producers->load_snapshot(*index_part(*object, snapshot), segment->end, 0))
         break;
+      if (!object) unindexed.insert(segment->id);
       producers->reset(base::Offset(0));
     }
     replayed.push_back(segment);
@@ -100,7 +104,9 @@ io::Task<CopyResult<std::shared_ptr<ProducerStates>>> PartitionObjects::producer
   for (; !replayed.empty(); replayed.pop_back()) {
     const auto seen = co_await replay(*replayed.back(), replayed.back()->end, producers);
     // An audit reports these records as a gap. The transactions from before them stay open.
-    if (!seen && !seen.error().is_missing_object) co_return std::unexpected(seen.error());
+    if (!seen && !seen.error().is_missing_object &&
+        !(seen.error().is_damaged_object && unindexed.contains(replayed.back()->id)))
+      co_return std::unexpected(seen.error());
   }
   co_return producers;
 }

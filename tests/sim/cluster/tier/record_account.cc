@@ -24,6 +24,8 @@ std::int64_t end_of_losses(const meta::Image& image, const std::string& topic,
     before = from;
     for (const auto& [id, loss] : image.losses()) {
       if (loss->kind == meta::LossKind::kApplication || loss->topic != topic) continue;
+      // It has no end, and would excuse the loss of any later record.
+      if (loss->kind == meta::LossKind::kUnclean) continue;
       if (loss->partition >= 0 && loss->partition != partition) continue;
       if (loss->start.value() <= from && from < loss->end.value()) from = loss->end.value();
     }

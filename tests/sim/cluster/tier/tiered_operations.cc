@@ -107,6 +107,13 @@ class TieredOperations : private TieredCluster {
     const bool leads = admin.insist<wire::ElectLeadersResponse>(
         request, 2, [this](const auto&) { return leader_of(topic_) != nullptr; });
     if (!leads) cluster.facts.no_progress("nobody leads after an unclean election");
+    await("the report of the election", [this] {
+      const auto epoch = watch.image().partition(topic_, 0)->unclean_leader_epoch.value();
+      for (const auto& [id, loss] : watch.image().losses()) {
+        if (loss->message.contains("epoch " + std::to_string(epoch) + ",")) return true;
+      }
+      return epoch == 0;
+    });
   }
 
   // Its log is a prefix of the bucket's, so nothing is lost.
