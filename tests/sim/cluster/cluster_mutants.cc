@@ -205,6 +205,7 @@ constexpr Defect kDefects[] = {
     {"tier-drops-while-the-bucket-works", 8, sim::run_tiered_operations},
     {"tier-trusts-a-restarted-log", 39, sim::run_tiered_operations},
     {"tier-failback-starts-over", 1, sim::run_tiered_failback},
+    {"link-passes-gap-without-markers", 12, sim::run_tiered_gaps},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
     {"tier-recovery-drops-remote-epochs", 23, sim::run_tiered},
     // throttles

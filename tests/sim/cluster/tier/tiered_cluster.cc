@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "broker/partition/partition.h"
+#include "common/meta/link.h"
 #include "common/wire/msg/incremental_alter_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_response.h"
 #include "common/wire/msg/moldau_admin_request.h"
 #include "common/wire/msg/moldau_admin_response.h"
+#include "proto/link_methods.h"
 
 namespace sim {
 namespace {
@@ -92,6 +94,17 @@ void TieredCluster::call_until(OperatedCluster& site, const std::string& method,
         return image != nullptr && is_done(*image);
       });
   if (!has_ended) site.cluster.facts.no_progress(method + " has no effect");
+}
+
+void TieredCluster::create_link(OperatedCluster& target, OperatedCluster& source, bool is_reverse) {
+  meta::Link link{.name = "link", .topics = {"*"}, .reverse = is_reverse};
+  for (const std::string& host : source.cluster.broker_hosts())
+    link.source.push_back(host + ":" + std::to_string(kNodePort));
+  proto::AlterLinkRequest request;
+  request.set_action(proto::AlterLinkRequest::CREATE);
+  *request.mutable_link() = meta::record_of(link);
+  call_until(target, proto::methods::kAlterLink, request.SerializeAsString(),
+             [](const meta::Image& image) { return image.link("link") != nullptr; });
 }
 
 void TieredCluster::await_no_garbage() {

@@ -40,6 +40,7 @@ class TieredCluster : public OwnedBucket, public OperatedCluster {
   static void call_until(OperatedCluster& site, const std::string& method,
                          const std::string& request,
                          const std::function<bool(const meta::Image&)>& is_done);
+  static void create_link(OperatedCluster& target, OperatedCluster& source, bool is_reverse);
   void await_no_garbage();
 
   // The reader stays until the run ends.

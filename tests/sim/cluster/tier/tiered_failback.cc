@@ -51,17 +51,6 @@ class TieredFailback : private TieredCluster {
   }
 
  private:
-  void create_link(OperatedCluster& target, OperatedCluster& source, bool is_reverse) {
-    meta::Link link{.name = "link", .topics = {"*"}, .reverse = is_reverse};
-    for (const std::string& host : source.cluster.broker_hosts())
-      link.source.push_back(host + ":" + std::to_string(kNodePort));
-    proto::AlterLinkRequest request;
-    request.set_action(proto::AlterLinkRequest::CREATE);
-    *request.mutable_link() = meta::record_of(link);
-    call_until(target, proto::methods::kAlterLink, request.SerializeAsString(),
-               [](const meta::Image& image) { return image.link("link") != nullptr; });
-  }
-
   void fail_over(OperatedCluster& site) {
     proto::AlterMirrorsRequest request;
     request.set_link("link");

@@ -1,0 +1,147 @@
+// The workload `tiered-gaps`. The seed chooses what becomes of the gap.
+#include <algorithm>
+#include <chrono>
+#include <list>
+#include <memory>
+#include <string>
+
+#include "broker/partition/partition.h"
+#include "proto/loss_methods.h"
+#include "tests/sim/cluster/share/txn_writer.h"
+#include "tests/sim/cluster/tier/tiered_cluster.h"
+#include "tests/sim/cluster/tier/tiered_workloads.h"
+
+namespace sim {
+namespace {
+
+class TieredGaps : private TieredCluster {
+ public:
+  explicit TieredGaps(World& at)
+      : TieredCluster(at, {.controllers = 1, .site = "source"}),
+        mirror_(at, {.controllers = 1, .shared_facts = &cluster.facts, .site = "mirror"}) {}
+
+  void run() {
+    cluster.start();
+    if (!write_transactions()) return;
+    lose_segments();
+    RoamingReader& reader = start_reader(*this);
+    if (world.seed() % 3 != 0) settle_gap(world.seed() % 3 == 1);
+    expect_other_records(reader);
+
+    mirror_.cluster.start();
+    create_link(mirror_, *this, false);
+    world.run_for(std::chrono::milliseconds(random.below(2'000)));
+    restart_leader(random.chance(1, 2) ? mirror_ : *this);
+    const bool has_caught_up = await("the mirror catching up", [this] {
+      BrokerMachine* leader = mirror_.leader_of(topic_);
+      return leader != nullptr && replica_on(*leader, topic_)->bounds().visible == manifest_.end;
+    });
+    if (has_caught_up) expect_other_records(start_reader(mirror_));
+  }
+
+ private:
+  bool write_transactions() {
+    if (!create_tiered(topic_, {{"internal.segment.bytes", "1024"}})) return false;
+    writer_ = std::make_unique<TxnWriter>(cluster, topic_, 0);
+    writer_->deletes_records = false;
+    const auto newest = [this] { return watch.manifest(watch.watch(topic_)); };
+    await("five segments", [&] { return newest() != nullptr && newest()->tail.size() >= 5; });
+    writer_->finish();
+    await("the producer finishing", [this] { return writer_->is_done(); });
+    world.run_for(std::chrono::seconds(1));
+    if (!await_remote(topic_)) return false;
+    manifest_ = *newest();
+    return true;
+  }
+
+  void lose_segments() {
+    watch.on_deleted(topic_);
+    for (const auto& broker : cluster.brokers) stop(*broker, false);
+    world.run_for(std::chrono::seconds(1));
+    const broker::tier::PartitionKeys keys(kBucketPrefix, topic_, manifest_.topic_id, 0);
+    const auto first = manifest_.tail.begin() + random.between(1, 2);
+    const auto behind = first + random.between(1, 2);
+    gap_start_ = first->start.value();
+    gap_end_ = behind->start.value();
+    for (auto each = first; each != behind; ++each)
+      lost_.insert(bucket.objects.extract(keys.log(*each)));
+    if (world.seed() % 3 == 0) {
+      (first - 1)->end = behind->start;
+      manifest_.tail.erase(first, behind);
+      bucket.objects.at(keys.manifest(manifest_.name)).bytes = encode_manifest(manifest_);
+      may_skip_ = true;
+    }
+    start_all();
+  }
+
+  void settle_gap(bool gives_up) {
+    if (!await("the report of the gap", [this] { return !watch.image().losses().empty(); })) return;
+    expect(end_of_losses(watch.image(), topic_, 0, gap_start_) == gap_end_,
+           "the gap has other offsets than the missing segments");
+    restart_leader(*this);
+    if (!gives_up) {
+      bucket.objects.merge(lost_);
+      await("the gap closing", [this] { return watch.image().losses().empty(); });
+      return;
+    }
+    may_skip_ = true;
+    proto::AcknowledgeLossesRequest request;
+    request.add_ids(watch.image().last_loss_id());
+    request.set_give_up_gaps(true);
+    call_until(*this, proto::methods::kAcknowledgeLosses, request.SerializeAsString(),
+               [id = request.ids(0)](const meta::Image& image) {
+                 const auto* gap = image.losses().find(id);
+                 return gap != nullptr && (*gap)->is_acknowledged;
+               });
+    world.run_for(std::chrono::milliseconds(random.below(1'000)));
+    restart_leader(*this);
+  }
+
+  void restart_leader(OperatedCluster& site) {
+    BrokerMachine* leader = site.leader_of(topic_);
+    if (leader == nullptr || random.chance(1, 2)) return;
+    site.stop(*leader, false);
+    site.start_all();
+  }
+
+  std::int64_t behind_gap(std::int64_t from) const {
+    return may_skip_ && from >= gap_start_ ? std::max(from, gap_end_) : from;
+  }
+
+  // It has a ledger of its own, because the gap gets new markers.
+  RoamingReader& start_reader(OperatedCluster& site) {
+    return consumers_.emplace_back(
+        cluster.facts, "consumer" + std::to_string(consumers_.size()), site.cluster.broker_hosts(),
+        ledgers_.emplace_back(cluster.facts, topic_, 0),
+        RoamingReader::Options{.is_read_committed = true,
+                               .behind_losses = [this](auto from) { return behind_gap(from); }});
+  }
+
+  // The reader itself fails the run if it gets an aborted record.
+  void expect_other_records(RoamingReader& reader) {
+    await("a consumer reaching the end",
+          [&] { return reader.position() >= manifest_.end.value(); });
+    reader.stop();
+    for (const auto& [offset, value] : cluster.facts.history(topic_, 0).by_offset()) {
+      expect(reader.values().contains(offset) || behind_gap(offset) > offset,
+             "the committed record at offset " + std::to_string(offset) + " is not delivered");
+    }
+  }
+
+  const std::string topic_ = "holed";
+  OperatedCluster mirror_;
+  std::unique_ptr<TxnWriter> writer_;
+  std::list<BatchLedger> ledgers_;
+  std::list<RoamingReader> consumers_;
+  broker::tier::Manifest manifest_;
+  decltype(SimBucket::objects) lost_;
+  std::int64_t gap_start_ = 0;
+  std::int64_t gap_end_ = 0;
+  bool may_skip_ = false;
+};
+
+}  // namespace
+
+void run_tiered_gaps(World& world) { std::make_unique<TieredGaps>(world)->run(); }
+
+}  // namespace sim
