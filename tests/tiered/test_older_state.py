@@ -61,6 +61,31 @@ def old_retention_waits(sites: TieredSites) -> None:
     until_equal("the offsets", link.TIMEOUT, lambda: link.offsets(snapshot.bootstrap, "kept"), [(1, 1)])
 
 
+def old_retention_in_an_outage_is_undone(sites: TieredSites) -> None:
+    minio = sites.start_minio()
+    production, proxy = start_production(sites, minio), sites.start_proxy(minio)
+    before = sites.commands(production.bootstrap)
+    before.run("topic", "create", "kept", *TIERED, "-c", "retention.ms=15000")
+    before.run("produce", "kept", lines="old\n")
+    await_bucket([production])
+    production.pause()
+    snapshot = clone_of(sites, minio, production, proxy)
+    production.resume()
+    before.run("config", "set", "topic", "kept", "retention.ms=-1")
+    await_backup(production)
+    lose(production)
+    proxy.set(refused=1)
+    snapshot.settings |= EAGER
+    snapshot.start()
+    until_equal("the offsets", link.TIMEOUT, lambda: link.offsets(snapshot.bootstrap, "kept"), [(1, 1)])
+    proxy.set()
+    commands = sites.commands(snapshot.bootstrap)
+    when = named_time(await_loss(commands, "is older than"))
+    fill(sites, snapshot, 10, 30)
+    commands.run("topic", "restore", "kept", "--time", when, "--as", "former")
+    equal(consume(commands, "former"), "old\n", "the restored topic")
+
+
 def records_left_behind_come_back(sites: TieredSites) -> None:
     """Production has moved to other directories since the snapshot, so its later records look like a clone's."""
     minio = sites.start_minio()
@@ -138,6 +163,7 @@ def restore_is_repeated(sites: TieredSites) -> None:
 
 def run_older_state(suite: Suite, sites: TieredSites) -> None:
     tests = {"the retention of a snapshot waits": old_retention_waits,
+             "what it expires in an outage comes back": old_retention_in_an_outage_is_undone,
              "records that a take-back leaves come back": records_left_behind_come_back,
              "offsets survive a take-back": offsets_survive_a_take_back,
              "a restore is repeated": restore_is_repeated}

@@ -17,6 +17,7 @@ from harness.node import Moldau, Settings
 from harness.suite import Suite
 from harness.wait import until
 from tiered.backups import PROMPT, TIERED, await_backup, await_bucket, consume, lines, lose, new_node
+from tiered.raw_topic import RawTopic
 
 INCOMPLETE = 7
 # Only the first setting keeps deleted objects for longer than a moment.
@@ -131,6 +132,19 @@ def late_uploads_and_transactions(sites: TieredSites) -> None:
     writer.produce("copy", b"third")
     writer.commit_transaction(link.TIMEOUT)
     equal(consume(commands, "copy"), "first\ncommitted\nsecond\nthird\n", "the committed records")
+
+
+def later_records_with_old_timestamps(sites: TieredSites) -> None:
+    """The idle cluster writes no backup between the time and these records."""
+    node, commands = start(sites, sites.start_minio())
+    commands.run("topic", "create", "orders", *TIERED)
+    fill(node, commands, 0, 1)
+    earlier_ms, time = int(datetime.datetime.now().timestamp() - 60) * 1000, now()
+    await_backup(node)
+    RawTopic(node, "orders").produce({"records": [[None, "later"]], "time": earlier_ms})
+    await_bucket([node])
+    restore(commands, "orders", time, "copy")
+    equal(consume(commands, "copy"), lines(0, 10), "the restored records")
 
 
 def missing_records_are_named(sites: TieredSites) -> None:
@@ -291,6 +305,7 @@ def permissions(sites: TieredSites) -> None:
 def run_undo(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "undo: both kinds of restore undo every accident", every_accident)
     for name, test in (("late uploads and transactions end at the time", late_uploads_and_transactions),
+                       ("later records with old timestamps stay out", later_records_with_old_timestamps),
                        ("missing records are named", missing_records_are_named),
                        ("cut records come back after a return to a snapshot", cut_records_come_back),
                        ("earlier generations are restored", earlier_generations),

@@ -93,6 +93,7 @@ void BackupWriter::forget() {
   previous_ = nullptr;
   is_previous_newest_ = false;
   has_listed_ = false;
+  previous_valid_ms_ = 0;
 }
 
 void BackupWriter::continue_from(const Rewind& restore) {
@@ -126,18 +127,26 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
   if (auto added = co_await add_tables(node.image(), backup.get()); !added)
     outcome.completeness = added;
   const meta::ImagePtr image = node.image();
+  const base::WallMs asked_ms = node.clock.wall_ms();
   co_await add_progress(calls_.client(), image, progress_by_partition(*previous), backup.get());
   const base::WallMs time_ms = node.clock.wall_ms();
   add_settings(node, *image, bucket, *backup);
   meta::Bucket next = bucket;
-  if (!bucket.is_restoring() && image->level() >= base::kLossLevel) ++next.backup_mark;
+  // After a return to snapshots, the bucket has higher marks than the metadata.
+  if (!bucket.is_restoring() && image->level() >= base::kLossLevel)
+    next.backup_mark = std::max(bucket.backup_mark, previous->mark()) + 1;
+  backup->set_previous_valid_ms(previous->previous_valid_ms());
 
-  auto encode = [=, must_write = !is_previous_newest_]() -> Try<std::string> {
+  auto encode = [=, must_write = !is_previous_newest_,
+                 valid_ms = previous_valid_ms_]() -> Try<std::string> {
     backup->MergeFrom(backup_of(*image));
     keep_earlier_groups(lacks_groups ? *previous : proto::Backup::default_instance(), *backup);
     if (const auto why = why_too_large(*backup)) return try_later(*why);
     const bool has_changed = backup->SerializeAsString() != previous->SerializeAsString();
-    if (has_changed) backup->set_mark(next.backup_mark);
+    if (has_changed) {
+      backup->set_mark(next.backup_mark);
+      backup->set_previous_valid_ms(valid_ms);
+    }
     return must_write || has_changed ? encode_backup(backup->SerializeAsString()) : "";
   };
   auto bytes = co_await io::run_blocking(calls_.home(), std::move(encode));
@@ -153,6 +162,7 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
     if (!good) co_return std::unexpected(good.error());
   }
   previous_ = backup;
+  previous_valid_ms_ = asked_ms;
   if (const auto thinned = co_await thin_out(); !thinned) {
     calls_.node().diag.warn("backup", "old backups cannot be deleted",
                             {{"why", thinned.error().what}});
@@ -160,7 +170,7 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
   co_return outcome;
 }
 
-// The previous backup stands in for the groups and topics that cannot be read.
+// The previous backup supplies the groups and topics that cannot be read.
 io::Task<Try<void>> BackupWriter::load_previous(meta::Bucket bucket) {
   const auto names = co_await calls_.list_backups(io::ListObjects::kLimitMax);
   if (!names) co_return std::unexpected(names.error());

@@ -45,6 +45,7 @@ class BackupWriter {
   const Ownership& ownership_;
   std::shared_ptr<const proto::Backup> previous_;  // It is null until it is loaded.
   bool is_previous_newest_ = false;                // No other backup can have a higher name.
+  base::WallMs previous_valid_ms_ = 0;             // No partition had grown by this time.
   base::WallMs newest_ms_ = 0;
   bool has_listed_ = false;  // `newest_ms_` covers the backups of other brokers.
   std::set<base::Uuid> connect_topics_;

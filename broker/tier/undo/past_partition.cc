@@ -50,6 +50,7 @@ class PastSearch {
       if (newest && newest->cut_ms <= time_ms_ && query_.end_max >= std::max(query_.end_min, end_))
         end_max_ = query_.end_max;
     }
+    end_max_ = std::min(end_max_, std::max(query_.replaced_from, end_));
     for (; !names->empty() && past_.end == PastPartition::End::kOpen; names->pop_back()) {
       auto later = co_await context_.insist([&] { return read_later(names->back()); });
       // Its successor lists the same segments, or else shows the gap.
@@ -60,6 +61,7 @@ class PastSearch {
     }
     const auto is_cut = co_await cut_at_end();
     CO_RETURN_IF_ERROR(is_cut);
+    if (end_ >= query_.replaced_from) past_.end = PastPartition::End::kDiverged;
     add_given_up();
     co_return std::move(past_);
   }

@@ -29,8 +29,9 @@ struct PastQuery {
   // The backup of that time shows that the log's start and end were at least these.
   base::Offset start_min{0};
   base::Offset end_min{0};
-  std::vector<MissingRange> given_up;  // The source's own losses name these.
-  base::Offset end_max{INT64_MAX};     // A later backup shows that the log had not passed this.
+  std::vector<MissingRange> given_up;     // The source's own losses name these.
+  base::Offset end_max{INT64_MAX};        // A later backup shows that the log had not passed this.
+  base::Offset replaced_from{INT64_MAX};  // A later unclean election gave these to other records.
 };
 io::Task<CopyResult<PastPartition>> find_past_partition(UndoContext* context, PastQuery query);
 

@@ -61,6 +61,10 @@ class TopicSearch {
     after->after.Swap(&after->before);
     auto chosen = co_await choose(std::move(*before), *after);
     CO_RETURN_IF_ERROR(chosen);
+    if (after->previous_valid_ms > time_ms_ && after->backup_mark == chosen->backup_mark + 1) {
+      chosen->after = chosen->before;
+      co_return chosen;
+    }
     // The first later backup may have asked for the ends before the time.
     std::erase_if(later, [&](const BackupName& name) { return name.time_ms <= after->backup_ms; });
     const auto second = co_await read_first_intact(later);
@@ -78,6 +82,8 @@ class TopicSearch {
       if (!*read) continue;
       PastTopic found = tiered_topic_in(**read, name_, calls_.node());
       found.backup_ms = name.time_ms;
+      found.backup_mark = (*read)->mark();
+      found.previous_valid_ms = (*read)->previous_valid_ms();
       for (const auto& each : ancestors_after_restore(**read, name, time_ms_))
         found.generations.push_back({.generation = each.generation(), .until_ms = each.until_ms()});
       co_return found;

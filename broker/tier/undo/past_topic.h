@@ -14,6 +14,8 @@ namespace broker::tier {
 struct PastTopic {
   proto::BackupMetadata::Topic topic;  // It also has the configs that it had inherited.
   base::WallMs backup_ms = 0;          // The configs are from this time.
+  std::int64_t backup_mark = 0;
+  base::WallMs previous_valid_ms = 0;  // See proto::Backup.
   std::vector<meta::BucketAncestor> generations;
   // These are from the backups before and after the time. Either may be empty.
   proto::BackupProgress before;

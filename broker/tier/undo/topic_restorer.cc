@@ -143,7 +143,7 @@ class TopicRestorer::Attempt {
   // The end of the bucket's records does not show where the log ended.
   io::Task<CopyResult<PastPartition>> find_partition() {
     PastQuery query = source_.query(partition_);
-    query.given_up = given_up_by_source();
+    add_source_losses(query);
     auto past = co_await find_past_partition(&context_, query);
     if (!past || past->end == PastPartition::End::kExact) co_return past;
     if (past->manifest.end < query.start_min) trim(past->manifest, query.start_min);
@@ -166,18 +166,18 @@ class TopicRestorer::Attempt {
     co_return past;
   }
 
-  std::vector<MissingRange> given_up_by_source() const {
+  void add_source_losses(PastQuery& query) const {
     using enum meta::LossKind;
     const meta::ImagePtr image = node_.image();
-    std::vector<MissingRange> ranges;
     for (const meta::Loss* loss : meta::losses_of(*image, source_.id(), partition_)) {
       if (loss->kind == kDropped || loss->kind == kSkipped ||
           (loss->kind == kGap && loss->is_acknowledged))
-        ranges.push_back(
+        query.given_up.push_back(
             {loss->start, loss->end,
              "The source has lost these records, as loss " + std::to_string(loss->id) + " tells."});
+      if (loss->kind == kUnclean && loss->time_ms > restore_.time_ms)
+        query.replaced_from = std::min(query.replaced_from, loss->start);
     }
-    return ranges;
   }
 
   // Narrows `rest` down if the source still exists. Returns a passing error while an upload is due.

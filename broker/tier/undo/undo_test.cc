@@ -64,7 +64,8 @@ class Undo : public ::testing::Test {
                                                 .generations = {{1, time}},
                                                 .end_min = base::Offset(end_min),
                                                 .given_up = given_up,
-                                                .end_max = end_max}))
+                                                .end_max = end_max,
+                                                .replaced_from = replaced_from}))
         .value();
   }
   CopyResult<ClonedPartition> clone(const Manifest& from) {
@@ -101,6 +102,7 @@ class Undo : public ::testing::Test {
   const PartitionKeys keys{"", "old", {1, 1}, 0};
   std::vector<MissingRange> given_up;
   base::Offset end_max{INT64_MAX};
+  base::Offset replaced_from{INT64_MAX};
   Manifest manifest{.name = {.generation = 1}, .topic_id = {1, 1}};
 };
 
@@ -158,6 +160,25 @@ TEST_F(Undo, DoesNotContinueWithRecordsFromAfterACut) {
   const PastPartition found = past(240);
   EXPECT_EQ(found.manifest.tail, old.tail);
   EXPECT_EQ(found.end, End::kDiverged);
+}
+
+TEST_F(Undo, DoesNotContinueWithRecordsFromAfterAnUncleanElection) {
+  upload(2);
+  replaced_from = base::Offset(13);
+  const PastPartition found = past(175, 16);
+  EXPECT_EQ(found.manifest.end, replaced_from);
+  EXPECT_EQ(found.end, End::kDiverged);
+  EXPECT_EQ(past(105).end, End::kExact);
+}
+
+TEST_F(Undo, WaitsWhileTheDiskOfTheCacheIsFull) {
+  upload();
+  context.piece_bytes = 100;
+  disk.faults.capacity_bytes = manifest.tail.front().size;
+  EXPECT_TRUE(clone(manifest).error().is_passing);
+  EXPECT_TRUE(context.problem.contains("moldau.s3.cache.dir")) << context.problem;
+  disk.faults.capacity_bytes.reset();
+  EXPECT_EQ(batches(clone(manifest).value().manifest), batches(manifest));
 }
 
 // The pieces are smaller than a batch, so every segment passes through a file.
