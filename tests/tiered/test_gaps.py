@@ -6,6 +6,8 @@ import time
 from pathlib import Path
 from typing import Any
 
+from confluent_kafka import Producer
+
 from harness import link
 from harness.checks import check, equal
 from harness.cluster import Commands
@@ -16,6 +18,7 @@ from harness.wait import until, until_equal
 from tiered.backups import TIERED, await_backup, await_bucket, consume, lines, lose, new_node, output
 from tiered.prefixes import copy_prefix, fill, keys_of, problems
 from tiered.raw_topic import EARLIEST_LOCAL, LATEST, NOT_READY, RawTopic, RawTransactions
+from tiered.test_restore import expect_refusal
 from tiered.test_undo import INCOMPLETE, missing, now, restore
 
 RETRIES = {"remote.log.manager.task.retry.backoff.ms": "50", "remote.log.manager.task.retry.backoff.max.ms": "200"}
@@ -225,6 +228,7 @@ def abort_of_a_restore_is_missing(sites: TieredSites) -> None:
     give_up(commands, expect_gap(node, commands, 1))
     expect_also_in_mirror(sites, node, "orders", lines(2, 12))
     check("outcome is unknown" in commands.run("loss", "list", code=None), "the abort is not reported")
+    check('moldau_unacknowledged_losses{kind="aborted"} 1' in node.get("/metrics"), "the metric lacks the abort")
 
 
 def indexes_are_lost(fault: str, sites: TieredSites) -> None:
@@ -264,9 +268,26 @@ def deleted_topic_is_rebuilt(sites: TieredSites) -> None:
     check("orders-0" in refusal and "was restored" not in refusal, refusal)
 
 
+def most_folders_are_missing(sites: TieredSites) -> None:
+    """The metadata has no room for a gap of each partition."""
+    minio, copy = sites.start_minio(), sites.start_minio()
+    node, commands = start(sites, minio)
+    commands.run("topic", "create", "orders", "-p", "1001", *TIERED)
+    producer = Producer({"bootstrap.servers": node.bootstrap})
+    for partition in range(1001):
+        producer.produce("orders", b"x", partition=partition)
+    equal(producer.flush(link.TIMEOUT), 0, "the unsent records")
+    until("all are copied", 5 * link.TIMEOUT, lambda: node.metric("moldau_tier_remote_segments") == 1001)
+    await_bucket([node])
+    lose(node)
+    copy_prefix(minio, copy, lambda key: key.startswith("prod/orders-"))
+    expect_refusal(new_node(sites, copy, "--restore"), "lacks the manifests of 1001 partitions")
+
+
 def run_gaps(suite: Suite, sites: TieredSites) -> None:
     for name, test in (("a topic is restored across a missing marker", marker_is_missing),
                        ("the abort of a restore outlasts its marker", abort_of_a_restore_is_missing),
+                       ("a restore that lacks most folders is refused", most_folders_are_missing),
                        ("a deleted topic's manifest is rebuilt", deleted_topic_is_rebuilt)):
         sites.run(suite, f"gaps: {name}", test, long=True)
     for fault in ("missing", "short", "damaged"):

@@ -16,7 +16,7 @@ namespace broker::tier {
 namespace {
 
 constexpr std::size_t kFoldersListedAtOnce = 32;
-// Further partitions count as empty, so that the report has room. Their groups repeat all records.
+// The metadata has room for so many gaps beside the report. A restore with more needs force.
 constexpr std::size_t kHeldPartitionsMax = 1000;
 // Only the claims of leaders that wrote nothing come before the newest manifest.
 constexpr std::size_t kNamesBeforeManifestMax = 100;
@@ -84,6 +84,17 @@ io::Task<Try<void>> RestoredEnds::hold_incomplete_folders(meta::Bucket bucket) {
     co_return try_later("The folders of " + std::to_string(wanted_count - listed_.size()) +
                         " partitions cannot be read.");
   }
+  if (incomplete_folders_.size() > kHeldPartitionsMax) {
+    if (!calls_.config().restore_force) {
+      co_return give_up(
+          "The bucket lacks the manifests of " + std::to_string(incomplete_folders_.size()) +
+          " partitions, such as " + incomplete_folders_.front().subject() +
+          ". Complete the copy, or run `moldau bucket verify --rebuild`. In a restore with "
+          "moldau.s3.restore.force=true, all but " +
+          std::to_string(kHeldPartitionsMax) + " of them go on without the missing records.");
+    }
+    incomplete_folders_.resize(kHeldPartitionsMax);
+  }
   CO_RETURN_IF_ERROR(record_losses(calls_.node(), incomplete_folders_));
   patience_.on_progress();
   co_return Try<void>();
@@ -94,8 +105,7 @@ io::Task<void> RestoredEnds::look_for_manifest(const meta::Bucket* bucket, meta:
   if (!is_lacking) co_return;
   patience_.on_progress();
   listed_.emplace(gap.topic_id, gap.partition);
-  if (*is_lacking && incomplete_folders_.size() < kHeldPartitionsMax)
-    incomplete_folders_.push_back(std::move(gap));
+  if (*is_lacking) incomplete_folders_.push_back(std::move(gap));
 }
 
 meta::Loss RestoredEnds::gap_of(const std::string& topic, const BackupPartition& where) {
