@@ -58,7 +58,7 @@ class TieredCluster(RecoveryCluster):
 
 
 class TieredSite:
-    """It stands in for the `Site` of the procedures' own tests."""
+    """It replaces the `Site` of the procedures' own tests."""
 
     def __init__(self, sites: TieredSites) -> None:
         self.sites, self.minio = sites, sites.start_minio()

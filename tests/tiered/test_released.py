@@ -78,11 +78,15 @@ def is_restored(old, sites):
     minio = sites.start_minio()
     node, schema_id = fill(old, sites, minio)
     lose(node)
+    drill = new_node(sites, minio, "--restore-read-only", settings={"moldau.s3.restore.rewind": "false"})
+    drill.start()
+    check_application(sites, drill, schema_id, end=30, committed=5)
     # The backup does not tell the old brokers' retention, and that of the new ones must not apply.
     restored, commands = restore(sites, minio, {"log.retention.ms": "1"})
     await_retention(restored, commands)
     check(reported(commands, kind="not-restored", topic="orders", start_offset=30), "the report should name the end")
-    check_application(sites, restored, schema_id, end=30, committed=5)
+    # The backup has no ends, and the group had no offset half an hour before it.
+    check_application(sites, restored, schema_id, end=30, committed=0)
 
 
 def run_released(suite, sites):

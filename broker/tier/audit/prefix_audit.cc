@@ -236,8 +236,7 @@ class PrefixAudit {
       if (topic != backup->topics.end() && index < topic->second.size())
         points[i].emplace(expected).copied = topic->second[index];
     }
-    // The restore of a deleted topic needs its manifests, so its last backup stands in for
-    // `latest`.
+    // The restore of a deleted topic needs its manifests, so its last backup counts as `latest`.
     const auto last =
         std::ranges::find_if(points, [](const auto& each) { return each.has_value(); });
     const bool stands_in = options_.rebuilds && topics_[id].is_left_over && last != points.end();

@@ -51,8 +51,7 @@ std::vector<client::CommittedOffsets> commits_of(const proto::BackupGroup& group
 
 std::string offsets_are_missing(const client::Error& error) {
   return "The group's offsets could not all be restored. Set them with `moldau group seek` before "
-         "you "
-         "start its consumers. The error was: " +
+         "you start its consumers. The error was: " +
          error.what;
 }
 
@@ -62,7 +61,7 @@ OffsetRestorer::OffsetRestorer(BucketCalls& calls, const BackupName& name, proto
                                RestoredRanges ranges)
     : calls_(calls),
       patience_(calls),
-      rewind_(std::make_shared<Rewind>(std::move(backup), std::move(ranges))),
+      rewind_(std::make_shared<Rewind>(std::move(backup), std::move(ranges), name.time_ms)),
       reached_(name),
       facts_{.backup_time = text::format_when(name.time_ms),
              .offsets_time = text::format_when(name.time_ms)} {
@@ -91,7 +90,7 @@ io::Task<Try<void>> OffsetRestorer::run(meta::Bucket bucket) {
 }
 
 // The offsets of another cluster belong to other records. A backup that cannot be read is
-// passed over, which only makes consumers repeat more.
+// skipped, which only makes consumers repeat more.
 io::Task<Try<void>> OffsetRestorer::go_back(meta::Bucket bucket) {
   if (!rewind_->wants_earlier() || !calls_.config().restore_rewind) co_return Try<void>();
   const auto names = co_await calls_.list_backups(kListedBackupsMax);
@@ -106,8 +105,8 @@ io::Task<Try<void>> OffsetRestorer::go_back(meta::Bucket bucket) {
     if (!read || !*read) continue;
     patience_.on_progress();
     facts_.offsets_time = text::format_when(name.time_ms);
-    auto step = [rewind = rewind_, earlier = std::move(**read)] {
-      rewind->go_back_to(earlier);
+    auto step = [rewind = rewind_, earlier = std::move(**read), name] {
+      rewind->go_back_to(earlier, name.time_ms);
       return rewind->wants_earlier();
     };
     if (!co_await io::run_blocking(calls_.home(), std::move(step))) co_return Try<void>();

@@ -12,7 +12,7 @@ namespace broker::tier {
 
 // Of the manifests that are left of one generation, `before` is the last one that was written by
 // `time`, and `after` is the next. Returns whether `before` was current at that time. Otherwise the
-// current one is gone, and `after` stands in for it once it is cut at the time. No page is needed.
+// current one is gone, and `after` replaces it once it is cut at the time. No page is needed.
 bool was_current_at(const Manifest& before, const Manifest& after, base::WallMs time);
 
 // Returns whether a segment with this stamp shows that a manifest above `newest` was committed.

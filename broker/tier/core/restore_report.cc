@@ -102,7 +102,7 @@ class RestoreReporter {
          .message =
              "The offsets of groups and source connectors are those of " + facts_.offsets_time +
              ", and output from before that time can be missing. Move back each application that "
-             "writes to this cluster by at least moldau.remote.upload.max.ms, for example with "
+             "writes to this cluster to the time that uploads had reached, for example with "
              "`moldau group seek GROUP --to TIME --execute`."});
   }
 
@@ -199,8 +199,7 @@ class RestoreReporter {
       add(group, "The state of this Kafka Streams application does not match its offsets from " +
                      the_backup() +
                      ". Before you start it, delete its state directories and its changelog and "
-                     "repartition "
-                     "topics, and run `moldau group seek " +
+                     "repartition topics, and run `moldau group seek " +
                      std::string(group) +
                      " --to beginning --execute`. It then builds its state again, and repeats its "
                      "output.");

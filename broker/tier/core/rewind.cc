@@ -1,6 +1,7 @@
 #include "broker/tier/core/rewind.h"
 
 #include <algorithm>
+#include <charconv>
 #include <iterator>
 #include <ranges>
 #include <string_view>
@@ -9,6 +10,7 @@
 #include "broker/tier/core/backup_defaults.h"
 #include "broker/tier/core/connect_tables.h"
 #include "common/base/mutant.h"
+#include "common/config/topic_config.h"
 #include "common/meta/apply.h"
 #include "common/meta/tier/loss.h"
 
@@ -49,9 +51,25 @@ void add_translations(const proto::BackupTable& saved, const proto::BackupTable&
   }
 }
 
+// The backup does not have what the brokers' files set.
+std::int64_t longest_upload_wait_ms(const proto::Backup& backup) {
+  constexpr std::int64_t kUnlimited = INT64_MAX / 4;
+  std::int64_t longest = config::TopicConfig().remote_upload_max_ms;
+  const auto add = [&](const auto& entry) {
+    if (entry.key() != "moldau.remote.upload.max.ms") return;
+    const std::string& text = entry.value();
+    std::int64_t wait = -1;
+    std::from_chars(text.data(), text.data() + text.size(), wait);
+    longest = wait < 0 ? kUnlimited : std::clamp(wait, longest, kUnlimited);
+  };
+  for (const proto::Record& record : backup.metadata().records()) add(record.config());
+  for (const auto& topic : backup.metadata().topics()) std::ranges::for_each(topic.configs(), add);
+  return longest;
+}
+
 }  // namespace
 
-Rewind::Rewind(proto::Backup newest, RestoredRanges ranges)
+Rewind::Rewind(proto::Backup newest, RestoredRanges ranges, base::WallMs time_ms)
     : backup_(std::move(newest)), ranges_(std::move(ranges)) {
   std::set<base::Uuid> uncopied;
   for (const auto& topic : backup_.metadata().topics()) {
@@ -76,14 +94,14 @@ Rewind::Rewind(proto::Backup newest, RestoredRanges ranges)
   if ((backup_.groups().empty() && source_tables_.empty()) ||
       MUTANT("tier-restore-keeps-newest-offsets"))
     lacking_.clear();
-  compare_ends(backup_);
+  compare_ends(backup_, time_ms);
 }
 
-void Rewind::go_back_to(const proto::Backup& earlier) {
+void Rewind::go_back_to(const proto::Backup& earlier, base::WallMs time_ms) {
   cause_ = lacking_.begin()->first;
   lower_groups(earlier);
   lower_source_offsets(earlier, has_defaults(earlier));
-  compare_ends(earlier);
+  compare_ends(earlier, time_ms);
 }
 
 void Rewind::go_back_to_start() {
@@ -93,9 +111,12 @@ void Rewind::go_back_to_start() {
   lacking_.clear();
 }
 
-void Rewind::compare_ends(const proto::Backup& backup) {
-  knows_ends_ = has_defaults(backup);
-  if (!knows_ends_) return;
+void Rewind::compare_ends(const proto::Backup& backup, base::WallMs time_ms) {
+  if (!has_defaults(backup)) {
+    if (!old_enough_ms_) old_enough_ms_ = time_ms - (2 * longest_upload_wait_ms(backup));
+    is_old_enough_ = time_ms <= *old_enough_ms_;
+    return;
+  }
   // The restore that wrote it had chosen its offsets.
   if (backup.ends_restore()) return lacking_.clear();
   const ProgressByPartition progress = progress_by_partition(backup);

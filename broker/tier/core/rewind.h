@@ -3,6 +3,8 @@
 // An application writes its output before it commits, and a backup reads the offsets before the
 // ends of the partitions. The offsets of a backup therefore skip nothing if every record below its
 // ends is restored. Rewind goes back through the backups until it finds such a one.
+// Backups of release 7cd35a5 have no ends, so it goes back by twice the time that an upload may
+// wait.
 #pragma once
 
 #include <cstdint>
@@ -25,12 +27,12 @@ using RestoredRanges = std::map<BackupPartition, RestoredRange>;
 
 class Rewind {
  public:
-  Rewind(proto::Backup newest, RestoredRanges ranges);
+  Rewind(proto::Backup newest, RestoredRanges ranges, base::WallMs time_ms = 0);
 
   // While this is true, pass the generation's next older backup to go_back_to(), or call
   // go_back_to_start() if there is none.
-  bool wants_earlier() const { return !lacking_.empty() && knows_ends_; }
-  void go_back_to(const proto::Backup& earlier);
+  bool wants_earlier() const { return !lacking_.empty() && !is_old_enough_; }
+  void go_back_to(const proto::Backup& earlier, base::WallMs time_ms = 0);
   void go_back_to_start();
   // Then call this once. It moves each offset into its restored partition. `written` has the tables
   // as the new cluster has them, and they replace those of backup().
@@ -53,14 +55,15 @@ class Rewind {
     // The records below this offset are restored with the ends of their transactions.
     std::int64_t complete_end = 0;
   };
-  void compare_ends(const proto::Backup& backup);
+  void compare_ends(const proto::Backup& backup, base::WallMs time_ms);
   void lower_groups(const proto::Backup& earlier);
   void lower_source_offsets(const proto::Backup& earlier, bool is_whole);
 
   proto::Backup backup_;
   RestoredRanges ranges_;
   std::map<BackupPartition, Coverage> lacking_;  // They lack records of the last backup seen.
-  bool knows_ends_ = true;                       // That backup tells the ends.
+  std::optional<base::WallMs> old_enough_ms_;    // The newest backup without ends sets it.
+  bool is_old_enough_ = false;
   std::optional<BackupPartition> cause_;
   std::set<std::string> moved_groups_;
   std::set<base::Uuid> source_tables_;

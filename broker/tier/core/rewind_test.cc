@@ -53,15 +53,33 @@ TEST(Rewind, DistrustsOpenTransactionsAndSilentLeaders) {
   EXPECT_EQ(placed(rewound({pipeline_at(90, {}), old}, 90)).offset(), 30);
 }
 
-// Goal: deleted records, a restore's own backup and an earlier release's backup lower nothing.
+// Goal: deleted records and a restore's own backup lower nothing.
 TEST(Rewind, KeepsOffsetsWithoutEvidenceOfMissingRecords) {
   EXPECT_EQ(placed(rewound({pipeline_at(90, {.start = 90, .end = 90})}, 0)).offset(), 90);
   TestBackup first = pipeline_at(90, {.end = 91});
   first.backup.set_ends_restore(true);
   EXPECT_EQ(placed(rewound({first}, 90)).offset(), 90);
-  const Rewind unknown = rewound({pipeline_at(90, {}).of_earlier_release()}, 0);
-  EXPECT_EQ(placed(unknown).offset(), 90);
-  EXPECT_FALSE(unknown.is_consistent());
+}
+
+// Goal: without ends, the offsets go back by twice the longest wait for an upload.
+TEST(Rewind, GoesBackByTimeInBackupsOfAnEarlierRelease) {
+  const auto minute_with = [](const std::string& wait_ms) {
+    const auto at = [](std::int64_t minute) {
+      return pipeline_at(minute, {}).of_earlier_release().backup;
+    };
+    proto::Backup newest = at(90);
+    auto* entry = newest.mutable_metadata()->mutable_topics(1)->add_configs();
+    entry->set_key("moldau.remote.upload.max.ms");
+    entry->set_value(wait_ms);
+    Rewind rewind(newest, {{TestBackup::partition(1), {0, 100}}}, std::int64_t{90} * 60'000);
+    for (std::int64_t minute = 89; minute > 0 && rewind.wants_earlier(); --minute)
+      rewind.go_back_to(at(minute), minute * 60'000);
+    EXPECT_FALSE(rewind.is_consistent());
+    return placed(rewind).offset();
+  };
+  EXPECT_EQ(minute_with("100"), 60);
+  EXPECT_EQ(minute_with("1200000"), 50);
+  EXPECT_EQ(minute_with("-1"), 1);
 }
 
 // Goal: going back never undoes a seek, and a group that was new begins at the log's start.
