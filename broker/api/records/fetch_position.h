@@ -30,19 +30,21 @@ inline ReadRequest read_request_of(const FetchTarget& target,
   return request;
 }
 
-// Returns whether only a gap that was given up lies between `from` and the log's start. A consumer
-// then goes on at the start, because auto.offset.reset could make it skip the records after the
-// gap.
-inline bool is_in_leading_gap(const std::vector<const meta::Loss*>& losses, base::Offset from,
+// Returns whether only lost records lie between `from` and the log's start. A consumer then goes on
+// at the start, because auto.offset.reset could make it skip the records after them.
+inline bool is_in_leading_gap(std::vector<const meta::Loss*> losses, base::Offset from,
                               base::Offset log_start) {
-  return from < log_start && std::ranges::any_of(
-                                 losses,
-                                 [&](const meta::Loss* loss) {
-                                   return loss->kind == meta::LossKind::kGap &&
-                                          loss->is_acknowledged && loss->start <= from &&
-                                          log_start <= loss->end &&
-                                          loss->end != meta::Loss::kUnknownEnd;
-                                 });
+  if (from >= log_start) return false;
+  std::ranges::sort(losses, {}, &meta::Loss::start);
+  for (const meta::Loss* loss : losses) {
+    const bool is_gone = loss->kind == meta::LossKind::kDropped ||
+                         loss->kind == meta::LossKind::kSkipped ||
+                         loss->kind == meta::LossKind::kNotRestored ||
+                         (loss->kind == meta::LossKind::kGap && loss->is_acknowledged);
+    if (is_gone && loss->start <= from && loss->end != meta::Loss::kUnknownEnd)
+      from = std::max(from, loss->end);
+  }
+  return from >= log_start;
 }
 
 }  // namespace broker
