@@ -86,7 +86,7 @@ void PartitionTiers::roll_for_upload(base::WallMs now) {
 }
 
 io::IoResult<std::optional<SegmentExport>> PartitionTiers::export_segment(
-    base::LeaderEpoch leader_epoch, base::Offset from) {
+    base::LeaderEpoch leader_epoch, base::Offset from, base::Offset until) {
   SegmentExporter exporter;
   {
     LockedPartition locked(partition_);
@@ -98,7 +98,7 @@ io::IoResult<std::optional<SegmentExport>> PartitionTiers::export_segment(
     if (!found) return std::unexpected(found.error());
     if (!*found) return std::nullopt;
   }
-  return std::move(exporter).run();
+  return std::move(exporter).run(until);
 }
 
 std::expected<LogBase, ErrorCode> PartitionTiers::log_base(base::LeaderEpoch leader_epoch) {

@@ -30,8 +30,9 @@ class PartitionTiers {
   void roll_for_upload(base::WallMs now);
   // Returns the leader's records from `from` to the end of their segment, or nothing until that is
   // closed and stable. This reads them all, mostly without the lock. EBADMSG: one is damaged.
-  io::IoResult<std::optional<SegmentExport>> export_segment(base::LeaderEpoch leader_epoch,
-                                                            base::Offset from);
+  io::IoResult<std::optional<SegmentExport>> export_segment(
+      base::LeaderEpoch leader_epoch, base::Offset from,
+      base::Offset until = base::Offset(INT64_MAX));
   // Returns what a follower below the leader's local start offset needs. This reads a small file.
   std::expected<LogBase, wire::ErrorCode> log_base(base::LeaderEpoch leader_epoch);
   // A leader that awaits its manifest serves nothing until this is called, or until it has

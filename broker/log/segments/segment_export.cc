@@ -23,8 +23,8 @@ std::uint32_t export_index_interval(std::uint32_t configured, std::uint64_t size
 
 }  // namespace
 
-io::IoResult<SegmentExport> SegmentExporter::run() && {
-  const io::FileSlice& bytes = export_.bytes;
+io::IoResult<SegmentExport> SegmentExporter::run(base::Offset until) && {
+  io::FileSlice& bytes = export_.bytes;
   const auto damaged = [&](std::uint64_t position, const std::string& why) {
     return io::io_failure(EBADMSG,
                           segment_->path(".log") + " at " + std::to_string(position) + ": " + why);
@@ -42,6 +42,10 @@ io::IoResult<SegmentExport> SegmentExporter::run() && {
         batch.last_offset_delta() < 0 || batch.next_offset() > export_.end) {
       return damaged((*item)->position, "the batch has an offset out of order");
     }
+    if (batch.next_offset() > until) {
+      bytes.length = indexed.size;
+      break;
+    }
     next = batch.next_offset();
     indexed.add_batch(batch, (*item)->size, interval);
     const auto is_intact = scanner.checksum_ok(**item);
@@ -55,6 +59,13 @@ io::IoResult<SegmentExport> SegmentExporter::run() && {
                   {"offset", std::to_string(batch.base_offset().value())}});
   }
   if (indexed.size != bytes.length) return damaged(bytes.position + indexed.size, scanner.why());
+  if (until < export_.end) {
+    export_.end = until;
+    export_.producers.clear();
+    export_.epochs.truncate_end(until);
+    std::erase_if(export_.aborted,
+                  [&](const AbortedTxn& txn) { return txn.first_offset >= until; });
+  }
   indexed.add_final_time_entry();
   export_.offset_index = indexed.offsets.encode_tail();
   export_.time_index = indexed.times.encode_tail();

@@ -42,7 +42,8 @@ class SegmentExporter {
  public:
   // Reads the range, verifies every checksum and builds the indexes. It blocks, and fails with
   // EBADMSG at a damaged batch, unless no replica has that intact (recovery/known_damage.h).
-  io::IoResult<SegmentExport> run() &&;
+  // An export that `until` shortens has no producer snapshot.
+  io::IoResult<SegmentExport> run(base::Offset until = base::Offset(INT64_MAX)) &&;
 
  private:
   friend class Log;
