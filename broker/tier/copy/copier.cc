@@ -225,7 +225,7 @@ io::Task<void> Copier::review() {
 
 Copier::Queue Copier::queue_of(const PartitionCopier& copier, PartitionCopier::Step step) {
   using enum PartitionCopier::Step;
-  if (step == kUpload) return kUploads;
+  if (step == kUpload || step == kRecopy) return kUploads;
   if (step == kAudit) return kAudits;
   if (step == kMerge || step == kReindex) return kMerges;
   if (copier.is_wanted()) return kWanted;

@@ -57,7 +57,7 @@ Step PartitionCopier::next_step() {
     const Ownership& ownership = services_.objects.ownership;
     const bool reads_only = step == Step::kLoad || step == Step::kContinue ||
                             step == Step::kRewind || step == Step::kRecallProducers ||
-                            step == Step::kAudit;
+                            step == Step::kAudit || step == Step::kShorten || step == Step::kSkip;
     if (step == Step::kNone) {
       if (services_.objects.home.now() >= retry_at_) status_.error.clear();
     } else if (!ownership.may_read() || ownership.generation() == 0 ||
@@ -85,8 +85,7 @@ Step PartitionCopier::choose(const TierState& state) {
   const Step step = is_read_only ? Step::kNone : keep_up(state);
   // A partition that always has a segment to upload gets its audits too.
   if (step != Step::kNone && step != Step::kUpload) return step;
-  if (const Step mend = is_read_only ? Step::kNone : mend_missing(state); mend != Step::kNone)
-    return after_claim(mend);
+  if (const Step mend = mend_missing(state); mend != Step::kNone) return mend;
   if (services_.objects.home.now() >= audit_at_) return Step::kAudit;
   if (step != Step::kNone || is_read_only || segments_to_merge().empty()) return step;
   return after_claim(Step::kMerge);
@@ -166,34 +165,6 @@ Step PartitionCopier::reconcile(const TierState& state) {
   return Step::kNone;
 }
 
-// The cluster that owns the prefix goes on writing, and its later records are not this log's.
-Step PartitionCopier::serve_read_only(const TierState& state, const Lineage& lineage) {
-  if (lineage.kind == Lineage::Kind::kBehind && state.awaits_manifest &&
-      manifest_->name.generation < generation_ && state.end == base::Offset(0))
-    return Step::kContinue;
-  partition_->tiers.end_manifest_wait(epoch_);
-  base::Offset end = std::max(state.local_start, state.copied.value_or(state.start));
-  if (lineage.kind == Lineage::Kind::kDiverged) end = std::min(end, lineage.offset);
-  if (end < manifest_->end) {
-    Manifest shared = *manifest_;
-    std::optional<RemoteSegment> part;
-    if (const RemoteSegment* last = shared.find(end); last != nullptr && last->start < end) {
-      part = *last;
-      part->end = end;
-    }
-    cut(shared, end, part);
-    manifest_ = std::make_shared<const Manifest>(std::move(shared));
-  }
-  lower_copied(state, std::min(end, manifest_->end));
-  if (const auto start = std::min(manifest_->start, state.local_start); start > state.start)
-    services_.host.move_start(partition_, start);
-  serve(manifest_);
-  agrees_ = pass_gap(state);
-  if (!agrees_) report_gap(state);
-  is_wanted_ = false;
-  return Step::kNone;
-}
-
 Step PartitionCopier::keep_up(const TierState& state) {
   const Manifest& manifest = *manifest_;
   // An earlier leader has deleted these records, and this replica had not heard of it.
@@ -204,11 +175,8 @@ Step PartitionCopier::keep_up(const TierState& state) {
     lower_copied(state, dropped_end > from ? dropped_end : manifest.end);
   }
   const bool is_untold = manifest.end > std::max(state.start, state.copied.value_or(state.start));
-  // The disks keep what they have of segments whose objects are missing or cannot be read.
-  const bool lacks_local = std::ranges::any_of(
-      missing_, [&](const OffsetRange& run) { return run.end > state.local_start; });
   const Ownership& ownership = services_.objects.ownership;
-  if (lacks_local || ownership.is_read_denied()) {
+  if (keeps_local_records(state, is_untold) || ownership.is_read_denied()) {
     lower_copied(state, state.local_start);
   } else if (is_untold && is_committed_ && ownership.may_free() &&
              manifest.end <= state.last_stable) {
@@ -256,7 +224,7 @@ base::Offset PartitionCopier::due_end(const TierState& state) const {
 
 void PartitionCopier::serve(std::shared_ptr<const Manifest> manifest) {
   if (manifest == served_) return;
-  served_ = std::move(manifest);
+  served_ = without_skipped(std::move(manifest));
   const Manifest::Totals totals = served_ != nullptr ? served_->totals() : Manifest::Totals{};
   status_.is_loaded = served_ != nullptr;
   status_.remote_bytes = totals.bytes;

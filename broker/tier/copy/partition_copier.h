@@ -90,8 +90,11 @@ class PartitionCopier {
     kCommit,   // A manifest whose commit failed is written again.
     kAudit,    // The manifest is compared with the objects that the bucket has.
     kBridge,   // The manifest loses missing segments that somebody has given up.
+    kRecopy,   // Missing segments are uploaded again from the disk.
     kReindex,  // A segment whose indexes are lost gets new ones.
     kMerge,
+    kShorten,  // A read-only cluster uses only the first part of a segment.
+    kSkip,     // It lets readers skip missing segments that somebody has given up.
   };
   // Looks at the log, does what needs no request, and updates the table. It returns kNone while a
   // step runs, and during the backoff after a failure.
@@ -126,7 +129,6 @@ class PartitionCopier {
   Step leave_tiering(const TierState& state);
   std::optional<LeaderLog> read_log();
   Step reconcile(const TierState& state);
-  Step serve_read_only(const TierState& state, const Lineage& lineage);
   Step keep_up(const TierState& state);
   Step after_claim(Step step) const { return is_claimed_ ? step : Step::kClaim; }
   void lower_copied(const TierState& state, base::Offset copied);
@@ -143,24 +145,40 @@ class PartitionCopier {
   bool pass_gap(const TierState& state);
   void report_gap(const TierState& state);
   void report_unclean_election(const TierState& state);
-  Step mend_missing(const TierState& state);
   io::Task<CopyResult<>> audit();
   io::Task<CopyResult<>> add_damaged_indexes(std::vector<RemoteSegment>* unindexed);
   void report_missing();
   std::string why_missing(const OffsetRange& run) const;
+  bool keeps_local_records(const TierState& state, bool is_untold);
+
+  // partition_copier_repair.cc replaces the entries of missing segments.
+  Step mend_missing(const TierState& state);
+  io::Task<CopyResult<>> repair();
   const RemoteSegment* next_to_reindex() const;
   io::Task<CopyResult<>> reindex();
+
+  // partition_copier_read_only.cc changes the manifest only in memory, for drills and clones.
+  Step serve_read_only(const TierState& state, const Lineage& lineage);
+  io::Task<CopyResult<>> shorten();
+  io::Task<CopyResult<>> skip();
+  std::shared_ptr<const Manifest> without_skipped(std::shared_ptr<const Manifest> manifest) const;
 
   // partition_copier_markers.cc ends the transactions of gaps that are given up.
   bool may_lack_markers() const;
   io::Task<CopyResult<>> end_transactions();
-  io::Task<CopyResult<>> bridge();
   io::Task<CopyResult<std::optional<RemoteSegment>>> put_markers(OffsetRange gap,
                                                                  std::vector<RemoteEpoch> epochs);
 
   // partition_copier_merge.cc merges small segments.
   std::vector<RemoteSegment> segments_to_merge();
   io::Task<CopyResult<>> merge();
+
+  // partition_copier_upload.cc uploads local segments.
+  using Exported = io::IoResult<std::optional<SegmentExport>>;
+  io::Task<Exported> export_range(OffsetRange range);
+  // Waits for the quota. It returns null if the log does not have the range in closed segments.
+  io::Task<CopyResult<std::shared_ptr<const SegmentExport>>> export_for_upload(OffsetRange range);
+  io::Task<CopyResult<>> upload();
 
   // partition_copier_steps.cc acts.
   io::Task<void> run_and_report(Step step, std::function<void()> done);
@@ -173,9 +191,6 @@ class PartitionCopier {
   io::Task<CopyResult<Manifest>> manifest_below(base::Offset end);
   io::Task<CopyResult<>> recall_producers();
   io::Task<CopyResult<>> cut_manifest();
-  using Exported = io::IoResult<std::optional<SegmentExport>>;
-  io::Task<Exported> export_from(base::Offset from);
-  io::Task<CopyResult<>> upload();
   io::Task<CopyResult<>> rewrite(bool clears);
   io::Task<CopyResult<>> commit(Manifest next);
   io::Task<CopyResult<>> write_pending();
@@ -216,14 +231,17 @@ class PartitionCopier {
   base::Offset compared_end_{0};  // The log ended here when it was last compared.
   base::Instant committed_at_ = base::Instant::min();
 
-  bool awaits_objects_ = false;       // A later manifest may still arrive, so it is loaded again.
-  bool has_extended_ = false;         // A manifest in memory may reach further than the stored one.
-  int lossy_loads_ = 0;               // So many loads in a row have found a manifest missing.
-  bool replaces_manifest_ = false;    // Somebody has given up the one in the bucket.
-  std::vector<OffsetRange> missing_;  // The last audit has not found the objects of these.
-  std::vector<OffsetRange> given_up_;     // These of them were given up when it ended.
+  bool awaits_objects_ = false;        // A later manifest may still arrive, so it is loaded again.
+  bool is_edited_ = false;             // The manifest in memory may differ from the stored one.
+  int lossy_loads_ = 0;                // So many loads in a row have found a manifest missing.
+  bool replaces_manifest_ = false;     // Somebody has given up the one in the bucket.
+  std::vector<OffsetRange> missing_;   // The last audit has not found the objects of these.
+  std::vector<OffsetRange> given_up_;  // These of them were given up when it ended.
   std::vector<RemoteSegment> unindexed_;  // It has found their records, but no indexes.
   std::set<base::Uuid> unindexable_;      // The indexes of these cannot be rebuilt.
+  OffsetRange repaired_{};                // The next repair replaces the entries of these offsets.
+  base::Offset recopied_from_{0};         // It uploads those from here on, and bridges the others.
+  std::vector<OffsetRange> skipped_;      // A read-only cluster serves its manifest without these.
   std::string read_error_;
   base::Instant audited_at_ = base::Instant::min();
   base::Instant audit_at_ = base::Instant::max();

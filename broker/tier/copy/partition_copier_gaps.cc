@@ -19,23 +19,13 @@ constexpr const char* kIndexesAreMissing =
     "leader cannot rebuild. Their .log objects still have the records, and giving up deletes "
     "those. Try `moldau topic restore` first.";
 
-// The offsets up to `end` become part of the last segment, so readers skip them.
-std::shared_ptr<const Manifest> extended_to(Manifest manifest, base::Offset end) {
-  if (manifest.tail.empty()) {
-    clear(manifest, end);
-  } else {
-    manifest.end = manifest.tail.back().end = end;
-  }
-  return std::make_shared<const Manifest>(std::move(manifest));
-}
-
 }  // namespace
 
 // Fails if the newest manifest is lost, unless somebody has given it up.
 io::Task<CopyResult<PartitionObjects::Loaded>> PartitionCopier::load_complete(
     std::vector<meta::BucketAncestor> generations) {
   const auto known = manifest_ ? manifest_ : served_;
-  auto loaded = co_await objects_.load(generations, has_extended_ ? nullptr : known);
+  auto loaded = co_await objects_.load(generations, is_edited_ ? nullptr : known);
   if (!loaded && !loaded.error().is_lost_object()) co_return loaded;
   const TierState state = partition_->tiers.state();
   const bool is_empty = state.end == base::Offset(0);
@@ -55,10 +45,21 @@ io::Task<CopyResult<PartitionObjects::Loaded>> PartitionCopier::load_complete(
     if (*lacks)
       why = "The bucket has segments, but has no manifest under " + folder + " that lists them.";
   }
+  // Groups may have offsets up to the last segment's end, so the log never continues below that.
+  const bool continues_behind = !why.empty() && is_empty && state.awaits_manifest;
+  if (continues_behind) {
+    const auto end = co_await objects_.end_of_segments(generation_, gap.start);
+    if (!end) co_return std::unexpected(end.error());
+    if (*end > gap.start) gap.end = *end;
+  }
   replaces_manifest_ = !why.empty() && losses_.is_given_up(gap, why);
   if (why.empty() || replaces_manifest_) {
     if (std::exchange(lossy_loads_, 0) >= kLossConfirmations) want_audit();
     if (!loaded) loaded = co_await objects_.load({}, nullptr);
+    if (loaded && continues_behind && gap.end != meta::Loss::kUnknownEnd) {
+      loaded->manifest = extended_to(*loaded->manifest, gap.end);
+      is_edited_ = true;
+    }
     co_return loaded;
   }
   if (is_empty && state.awaits_manifest) partition_->tiers.hold_for_manifest(epoch_);
@@ -76,8 +77,9 @@ CopyResult<PartitionObjects::Loaded> PartitionCopier::reach_restored_end(Loaded 
     return copy_error("The bucket has no manifest under " + objects_.keys().manifests_folder() +
                       " with all records of the backup. See `moldau loss list`.");
   }
-  has_extended_ = *end > loaded.manifest->end;
-  if (has_extended_) loaded.manifest = extended_to(*loaded.manifest, *end);
+  if (*end <= loaded.manifest->end) return loaded;
+  loaded.manifest = extended_to(*loaded.manifest, *end);
+  is_edited_ = true;
   return loaded;
 }
 
@@ -213,63 +215,15 @@ std::string PartitionCopier::why_missing(const OffsetRange& run) const {
   return has_records ? kIndexesAreMissing : kSegmentsAreMissing;
 }
 
-const RemoteSegment* PartitionCopier::next_to_reindex() const {
-  for (const RemoteSegment& each : unindexed_) {
-    const RemoteSegment* listed = manifest_->find(each.end - 1);
-    if (listed != nullptr && listed->id == each.id && listed->size > 0 &&
-        listed->size <= kMergedBytesMax && !unindexable_.contains(each.id))
-      return listed;
-  }
-  return nullptr;
-}
-
-io::Task<CopyResult<>> PartitionCopier::reindex() {
-  const RemoteSegment old = *next_to_reindex();
-  audit_at_ = base::Instant::min();
-  const auto copy = co_await objects_.copy_with_new_indexes(manifest_, old, merged_id(next_id()));
-  if (!copy && copy.error().is_lost_object()) unindexable_.insert(old.id);
-  if (!copy) co_return std::unexpected(copy.error());
-  services_.diag.warn("tier", "the lost indexes of a segment were rebuilt",
-                      {{"key", objects_.keys().indexes(old)}});
-  Manifest next = *manifest_;
-  replace(next, {*copy}, [this] { return next_id(); }, services_.page_entries);
-  co_return co_await commit(std::move(next));
-}
-
-// The run that the step concerns becomes the last of `missing_`.
-PartitionCopier::Step PartitionCopier::mend_missing(const TierState& state) {
-  if (next_to_reindex() != nullptr) return Step::kReindex;
-  if (audit_at_ == base::Instant::min()) return Step::kNone;  // `missing_` is outdated.
-  std::erase_if(missing_, [&](const OffsetRange& run) {
-    return run.end <= state.start || run.end > manifest_->end;
-  });
-  for (OffsetRange& run : missing_) {
-    if (run.start >= state.local_start && !partition_->config()->remote_copy_disable) {
-      // The disk still has these records, so they are copied again.
-      diverged_at_ = run.start;
-      want_audit();
-      return Step::kCut;
-    }
-    if (!losses_.is_given_up(run, why_missing(run))) continue;
-    if (std::ranges::find(given_up_, run) == given_up_.end()) {
-      // The objects may have come back since the last audit.
-      audit_at_ = base::Instant::min();
-      break;
-    }
-    want_audit();
-    // The part that the disk has is never skipped.
-    if (run.start <= std::max(state.start, manifest_->start)) {
-      services_.host.move_start(partition_, std::min(run.end, state.local_start));
-      continue;
-    }
-    if (run.end > state.local_start) {
-      diverged_at_ = run.start;
-      return Step::kCut;
-    }
-    std::swap(run, missing_.back());
-    return Step::kBridge;
-  }
-  return Step::kNone;
+// The disks keep what they have of segments whose objects are missing. Until its own audit, a new
+// leader knows these only from the metadata.
+bool PartitionCopier::keeps_local_records(const TierState& state, bool is_untold) {
+  const auto is_local = [&](const OffsetRange& run) { return run.end > state.local_start; };
+  if (std::ranges::any_of(missing_, is_local)) return true;
+  if (!is_untold || !losses_.has_gap_above(state.local_start, audited_at_ == base::Instant::min()))
+    return false;
+  want_audit();
+  return true;
 }
 
 }  // namespace broker::tier

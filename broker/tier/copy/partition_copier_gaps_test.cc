@@ -192,6 +192,87 @@ TEST_F(Gaps, TheLeaderWritesAgainWhatItStillHas) {
   EXPECT_EQ(std::tuple(open_losses(), copied(leader())), std::tuple("", 10));
 }
 
+// Goal: until the bucket has the records again, no leader frees them or unlists their successors.
+TEST_F(Gaps, AnElectionDuringARepairLosesNothing) {
+  TestCopier& first = copy_first(11);
+  bucket.choose_fault = [](const sim::SimBucket::Request& request) {
+    using enum sim::SimBucket::Fault;
+    return request.key.ends_with(".rsm-manifest") ? kRefused : kNone;
+  };
+  erase_segment(first, 4);
+  run(first);
+  EXPECT_EQ(first.copier.manifest()->end, Offset(10));
+  replicate();
+  TestCopier& second = elect_and_start(2);
+  run(second);
+  EXPECT_EQ(std::tuple(open_losses(), copied(leader())), std::tuple("gap: t-0, offsets 4 to 5", 0));
+  bucket.choose_fault = nullptr;
+  run(second);
+  EXPECT_EQ(remote_records(second), numbered(0, 10));
+  EXPECT_EQ(std::tuple(open_losses(), copied(leader())), std::tuple("", 10));
+}
+
+// Goal: only what no disk has is lost. Method: the local log starts inside a merged segment.
+TEST_F(Gaps, GivingUpKeepsThePartOfASegmentThatTheDiskHas) {
+  TestCopier& copier = copy_first(9);
+  copier.config.merge_segments = 2;
+  copier.config.backup_retention_ms = 0;
+  commit(2);
+  run(copier);
+  set_copied(6);
+  free_copied(leader());
+  for (const int offset : {4, 8}) erase_segment(copier, offset);
+  run(copier);
+  copier.copier.want_audit();
+  run(copier);
+  ASSERT_EQ(open_losses(), "gap: t-0, offsets 4 to 7");
+  losses.at(0).is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(remote_records(copier), all_but(4, 6));
+  EXPECT_EQ(std::tuple(open_losses(), copied(leader())), std::tuple("", 10));
+}
+
+TEST_F(Gaps, AnEmptyLogContinuesBehindTheSegmentsThatAreGivenUp) {
+  shrink_isr(3);
+  copy_first(7);
+  erase_manifests();
+  elect_uncleanly(3);
+  TestCopier& copier = start_copier();
+  run(copier);
+  ASSERT_EQ(open_losses(), "gap: t-0, offsets 0 to 5");
+  losses.at(0).is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(std::tuple(open_losses(), extent()), std::tuple("", "6 6 6"));
+}
+
+TEST_F(Gaps, ADrillSkipsWhatIsGivenUp) {
+  shrink_isr(3);
+  erase_segment(copy_first(11), 4);
+  TestCopier& drill = restore(1000, leader().clock.wall_ms());
+  drill.ownership.set_read_only(true);
+  run(drill);
+  losses.at(0).is_acknowledged = true;
+  for (int audits = 0; audits < 2; ++audits, drill.copier.want_audit()) {
+    run(drill);
+    EXPECT_EQ(remote_records(drill), all_but(4, 6));
+    EXPECT_EQ(open_losses(), "");
+  }
+}
+
+TEST_F(Gaps, ACloneReadsOnlyItsPartOfAMergedSegment) {
+  TestCopier& owner = copy_first(7);
+  owner.config.merge_segments = 4;
+  owner.config.backup_retention_ms = 0;
+  free_copied(leader());
+  commit(4);
+  run(owner);
+  set_copied(6);
+  TestCopier& clone = start_copier();
+  clone.ownership.set_read_only(true);
+  run(clone);
+  EXPECT_EQ(remote_records(clone), numbered(0, 6));
+}
+
 TEST_F(Gaps, ARestoreDoesNotTakeSegmentsWithoutAManifestForAnEmptyLog) {
   shrink_isr(3);
   copy_first(3);

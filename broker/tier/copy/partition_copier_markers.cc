@@ -34,19 +34,6 @@ io::Task<CopyResult<>> PartitionCopier::end_transactions() {
   co_return co_await commit(std::move(next));
 }
 
-io::Task<CopyResult<>> PartitionCopier::bridge() {
-  const OffsetRange run = missing_.back();
-  const auto markers = co_await put_markers(run, manifest_->epochs);
-  CO_RETURN_IF_ERROR(markers);
-  std::vector<RemoteSegment> segments = {*manifest_->find(run.start - 1)};
-  segments.front().end = *markers ? (*markers)->start : run.end;
-  if (*markers) segments.push_back(**markers);
-  Manifest next = *manifest_;
-  replace(next, segments, [this] { return next_id(); }, services_.page_entries);
-  missing_.pop_back();
-  co_return co_await commit(std::move(next));
-}
-
 // Returns nothing if the gap needs no segment.
 io::Task<CopyResult<std::optional<RemoteSegment>>> PartitionCopier::put_markers(
     OffsetRange gap, std::vector<RemoteEpoch> epochs) {

@@ -1,6 +1,5 @@
-// The steps of a partition's copier, which are all that waits for the bucket.
+// How a partition's copier runs its steps, and the steps that load, claim and commit manifests.
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <utility>
 
@@ -63,7 +62,12 @@ io::Task<CopyResult<>> PartitionCopier::task_of(Step step) {
     case Step::kAudit:
       return audit();
     case Step::kBridge:
-      return bridge();
+    case Step::kRecopy:
+      return repair();
+    case Step::kShorten:
+      return shorten();
+    case Step::kSkip:
+      return skip();
     case Step::kReindex:
       return reindex();
     case Step::kMerge:
@@ -240,63 +244,6 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
   trim(next, start);
   if (replaces_manifest_) next.cut_ms = services_.clock.wall_ms();
   return commit(std::move(next));
-}
-
-io::Task<PartitionCopier::Exported> PartitionCopier::export_from(base::Offset from) {
-  while (*services_.export_count >= kExportsMax)
-    co_await io::pause_for(services_.objects.home, kExportPause);
-  ++*services_.export_count;
-  co_return co_await io::run_blocking(
-      services_.objects.home,
-      [partition = partition_, epoch = epoch_, from, count = services_.export_count] {
-        Exported result = partition->tiers.export_segment(epoch, from);
-        --*count;
-        return result;
-      });
-}
-
-io::Task<CopyResult<>> PartitionCopier::upload() {
-  Manifest next = *manifest_;
-  trim(next, partition_->bounds().start);
-  const base::Offset from = std::max(next.end, gap_end_);
-  auto range = co_await export_from(from);
-  if (!range) {
-    if (range.error().code == EBADMSG || range.error().code == ENOENT)
-      services_.host.suspect_damage(*partition_);
-    co_return copy_error("A local segment cannot be copied: " + range.error().what);
-  }
-  if (!*range || partition_->tiers.state().local_start > from) {
-    // The log has changed, or its closed segments have no more records.
-    agrees_ = false;
-    pause();
-    co_return CopyResult<>();
-  }
-  const auto exported = std::make_shared<const SegmentExport>(std::move(**range));
-  while (true) {
-    const base::Duration wait = services_.host.take_quota(exported->bytes.length);
-    if (wait == base::Duration::zero()) break;
-    failed_after_segments_.reset();
-    co_await io::pause_for(services_.objects.home, std::min(wait, kCopyTickMax));
-  }
-
-  const base::Uuid id = next_id();
-  auto segment = co_await objects_.upload(exported, id, services_.clock.wall_ms());
-  if (segment) segment->copied_ms = services_.clock.wall_ms();
-  const bool is_current = partition_->tiers.state().truncations == exported->truncations;
-  if (!segment || !is_current || !append(next, *segment, remote_epochs(exported->epochs))) {
-    std::vector<std::string> keys;
-    for (const KeyKind kind : {KeyKind::kSegmentManifest, KeyKind::kIndexes, KeyKind::kLog})
-      keys.push_back(objects_.keys().object(kind, exported->start, id));
-    // A rebuilt manifest may list a complete segment, so that is left to the cleanup of orphans.
-    if (!segment && !segment.error().may_be_complete) discard(std::move(keys));
-    if (!segment) co_return std::unexpected(segment.error());
-    co_return copy_error("The log was truncated while a segment was being copied.");
-  }
-  if (MUTANT("tier-copied-before-manifest")) partition_->tiers.set_copied(epoch_, segment->end);
-  ++services_.stats.copied_segments;
-  services_.stats.copied_bytes += segment->size;
-  spill(next, next_id(), services_.page_entries);
-  co_return co_await commit(std::move(next));
 }
 
 io::Task<CopyResult<>> PartitionCopier::commit(Manifest next) {

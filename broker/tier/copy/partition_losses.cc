@@ -40,6 +40,13 @@ std::optional<base::Offset> PartitionLosses::end_of_gaps(base::Offset from) cons
   return end;
 }
 
+bool PartitionLosses::has_gap_above(base::Offset offset, bool counts_given_up) const {
+  return std::ranges::any_of(host_.losses_of(topic_id_, partition_), [&](const Loss& loss) {
+    return loss.kind == LossKind::kGap && loss.end > offset && loss.end != Loss::kUnknownEnd &&
+           (counts_given_up || !loss.is_acknowledged);
+  });
+}
+
 void PartitionLosses::add_gap(const OffsetRange& gap, const std::string& why) {
   const Loss reported = gap_of(gap, why);
   if (!host_.record_loss(reported)) return;
@@ -92,11 +99,13 @@ void PartitionLosses::record_drop(const OffsetRange& range) {
 }
 
 void PartitionLosses::record_unclean_election(base::LeaderEpoch epoch, base::Offset from) {
-  const Loss loss = loss_of(LossKind::kUnclean, {from, Loss::kUnknownEnd},
-                            "In leader epoch " + std::to_string(epoch.value()) +
-                                ", no replica was known to have all records. Any that the new "
-                                "leader lacked and that were "
-                                "not uploaded are lost, and new records take their offsets.");
+  const Loss loss =
+      loss_of(LossKind::kUnclean, {from, Loss::kUnknownEnd},
+              "In leader epoch " + std::to_string(epoch.value()) +
+                  ", no replica was known to have all records. Any that the new "
+                  "leader lacked and that were "
+                  "not uploaded are lost, and new records take their offsets. Move back the groups "
+                  "that had read beyond this offset.");
   const auto is_same = [&](const Loss& known) { return known.has_cause_of(loss); };
   if (std::ranges::none_of(host_.losses_of(topic_id_, partition_), is_same))
     host_.record_loss(loss);

@@ -33,6 +33,8 @@ class PartitionLosses {
   base::Offset given_up_end(base::Offset from) const;
   // Returns the highest known end of the gaps above `from`, or nothing until all are given up.
   std::optional<base::Offset> end_of_gaps(base::Offset from) const;
+  // Returns whether a gap with a known end reaches above `offset`.
+  bool has_gap_above(base::Offset offset, bool counts_given_up) const;
   // A gap stays the same one when the log's start moves into it.
   void set_log_start(base::Offset start) { log_start_ = start; }
   // It replaces the open gaps that were reported with the same words.

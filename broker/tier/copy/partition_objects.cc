@@ -65,7 +65,8 @@ io::Task<CopyResult<>> PartitionObjects::write_manifest(std::shared_ptr<const Ma
 }
 
 io::Task<CopyResult<RemoteSegment>> PartitionObjects::upload(
-    std::shared_ptr<const SegmentExport> exported, base::Uuid id, base::WallMs now) {
+    std::shared_ptr<const SegmentExport> exported, base::Uuid id, base::WallMs now,
+    bool is_appended) {
   RemoteSegment segment{.start = exported->start,
                         .end = exported->end,
                         .id = id,
@@ -82,22 +83,22 @@ io::Task<CopyResult<RemoteSegment>> PartitionObjects::upload(
                                       .aborted = aborted},
                                      segment.indexes);
   const auto written = co_await put_segment(segment, exported->bytes, std::move(indexes),
-                                            remote_epochs(exported->epochs));
+                                            remote_epochs(exported->epochs), is_appended);
   if (!written) co_return std::unexpected(written.error());
   co_return segment;
 }
 
 io::Task<CopyResult<>> PartitionObjects::put_segment(RemoteSegment segment,
                                                      io::PutObject::Piece log, std::string indexes,
-                                                     std::vector<RemoteEpoch> epochs) {
-  const bool is_merged = !std::holds_alternative<io::FileSlice>(log);
+                                                     std::vector<RemoteEpoch> epochs,
+                                                     bool is_appended) {
   auto written = co_await put(keys_.log(segment), std::move(log));
   if (written) written = co_await put(keys_.indexes(segment), std::move(indexes));
   if (!written) co_return written;
   SegmentOrigin origin = origin_;
   origin.epochs = std::move(epochs);
   // A rebuild tells a merge from a second upload by this.
-  if (is_merged) origin.broker = base::BrokerId(-1);
+  if (!is_appended) origin.broker = base::BrokerId(-1);
   written = co_await put(keys_.object(KeyKind::kSegmentManifest, segment.start, segment.id),
                          encode_segment_manifest(segment, origin));
   if (!written) written.error().may_be_complete = true;

@@ -73,6 +73,9 @@ class PartitionObjects {
   // Returns whether the segments of these generations show that a later manifest is missing.
   io::Task<CopyResult<bool>> lacks_later_manifest(std::shared_ptr<const Manifest> manifest,
                                                   std::vector<meta::BucketAncestor> generations);
+  // Returns the end of the generation's last segment, but at least `from`. It reads that
+  // segment once.
+  io::Task<CopyResult<base::Offset>> end_of_segments(std::int64_t generation, base::Offset from);
   // Compares the manifest with the objects in the bucket. The result refers to the manifest.
   io::Task<CopyResult<SegmentCensus>> take_census(std::shared_ptr<const Manifest> manifest);
   io::Task<CopyResult<>> write_claim(ManifestName name);
@@ -82,7 +85,7 @@ class PartitionObjects {
 
   // Writes the three objects. `copied_ms` is left to the caller.
   io::Task<CopyResult<RemoteSegment>> upload(std::shared_ptr<const SegmentExport> exported,
-                                             base::Uuid id, base::WallMs now);
+                                             base::Uuid id, base::WallMs now, bool is_appended);
   // Writes one segment with the records of `parts`, or of as many of the first ones as can be
   // joined. Returns nothing if those are fewer than two.
   io::Task<CopyResult<std::optional<RemoteSegment>>> merge(std::vector<RemoteSegment> parts,
@@ -113,7 +116,8 @@ class PartitionObjects {
   io::Task<CopyResult<std::string>> get(io::GetObject request);
   io::Task<CopyResult<>> put(std::string key, io::PutObject::Piece body);
   io::Task<CopyResult<>> put_segment(RemoteSegment segment, io::PutObject::Piece log,
-                                     std::string indexes, std::vector<RemoteEpoch> epochs);
+                                     std::string indexes, std::vector<RemoteEpoch> epochs,
+                                     bool is_appended = false);
 
  private:
   // Visits the objects of segments and pages that start at `from` or later, until it gets false.
@@ -132,6 +136,7 @@ class PartitionObjects {
   const PartitionKeys keys_;
   const std::string prefix_;
   bool is_urgent_ = false;
+  std::pair<base::Uuid, base::Offset> scanned_end_;  // end_of_segments() has read this segment.
 };
 
 std::vector<RemoteEpoch> remote_epochs(const EpochCache& epochs);

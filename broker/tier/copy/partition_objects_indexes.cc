@@ -75,6 +75,26 @@ io::Task<CopyResult<std::shared_ptr<PartitionObjects::Replay>>> PartitionObjects
   co_return seen;
 }
 
+io::Task<CopyResult<base::Offset>> PartitionObjects::end_of_segments(std::int64_t generation,
+                                                                     base::Offset from) {
+  std::optional<RemoteSegment> last;
+  const auto listed = co_await list_segments(base::Offset(0), [&](const ParsedKey& key, auto size) {
+    if (key.kind == KeyKind::kLog &&
+        stamp_of(key.id).value_or(ManifestName()).generation == generation)
+      last = {.start = key.start, .end = key.start + INT32_MAX, .id = key.id, .size = size};
+    return true;
+  });
+  CO_RETURN_IF_ERROR(listed);
+  if (!last) co_return from;
+  if (scanned_end_.first != last->id) {
+    const auto seen = co_await replay(*last, last->end,
+                                      std::make_shared<ProducerStates>(ProducerStates::Options{}));
+    if (!seen && !seen.error().is_lost_object()) co_return std::unexpected(seen.error());
+    scanned_end_ = {last->id, seen ? (*seen)->end : last->start + 1};
+  }
+  co_return std::max(from, scanned_end_.second);
+}
+
 io::Task<CopyResult<std::string>> PartitionObjects::read_indexes(RemoteSegment segment) {
   const std::string key = keys_.indexes(segment);
   for (int attempt = 0; attempt < kLossConfirmations; ++attempt) {

@@ -64,6 +64,15 @@ void clear(Manifest& manifest, base::Offset start) {
   manifest.tail.clear();
 }
 
+std::shared_ptr<const Manifest> extended_to(Manifest manifest, base::Offset end) {
+  if (manifest.tail.empty()) {
+    clear(manifest, end);
+  } else {
+    manifest.end = manifest.tail.back().end = end;
+  }
+  return std::make_shared<const Manifest>(std::move(manifest));
+}
+
 bool append(Manifest& manifest, const RemoteSegment& segment, std::vector<RemoteEpoch> epochs) {
   if (segment.end <= manifest.end) return false;
   if (manifest.start == manifest.end) {
@@ -125,8 +134,9 @@ void replace(Manifest& manifest, const std::vector<RemoteSegment>& segments,
   Manifest part;
   const auto take = [&](const std::vector<RemoteSegment>& entries) {
     for (const RemoteSegment& each : entries) {
-      if (each.start == from) part.tail.insert(part.tail.end(), segments.begin(), segments.end());
-      if (each.end > manifest.start && (each.start < from || each.start >= until))
+      if (each.start < until && until <= each.end)
+        part.tail.insert(part.tail.end(), segments.begin(), segments.end());
+      if (each.end > manifest.start && (each.end <= from || each.start >= until))
         part.tail.push_back(each);
     }
   };

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,6 +21,8 @@ inline constexpr std::size_t kPageEntries = 512;
 void trim(Manifest& manifest, base::Offset start);
 // Drops all segments. The next one will contain `start`, which may be lower than before.
 void clear(Manifest& manifest, base::Offset start);
+// The offsets up to `end` become part of the last segment, so readers skip them.
+std::shared_ptr<const Manifest> extended_to(Manifest manifest, base::Offset end);
 // `epochs` are the log's, up to the segment's end. Returns false if the segment overlaps the
 // manifest. Offsets without records before it become part of the segment that they follow.
 bool append(Manifest& manifest, const RemoteSegment& segment, std::vector<RemoteEpoch> epochs);
@@ -27,8 +30,8 @@ bool append(Manifest& manifest, const RemoteSegment& segment, std::vector<Remote
 bool spill(Manifest& manifest, const base::Uuid& page_id, std::size_t page_entries);
 // Drops the segments that end above `end`. `part` replaces the one that straddles it.
 void cut(Manifest& manifest, base::Offset end, const std::optional<RemoteSegment>& part = {});
-// Puts `segments` in the place of the entries that they cover, which begin and end where they do.
-// The pages that change get IDs from `next_id`.
+// Puts `segments` in the place of the entries that they cover, which begin and end where they do,
+// except below the manifest's start. The pages that change get IDs from `next_id`.
 void replace(Manifest& manifest, const std::vector<RemoteSegment>& segments,
              const std::function<base::Uuid()>& next_id, std::size_t page_entries);
 // Keeps the segments that were in the bucket at `time`.

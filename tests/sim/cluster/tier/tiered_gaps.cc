@@ -24,8 +24,9 @@ class TieredGaps : private TieredCluster {
     cluster.start();
     if (!write_transactions()) return;
     lose_segments();
+    if (remedy_ == Remedy::kRecopied) await_recopy();
     RoamingReader& reader = start_reader(*this);
-    if (world.seed() % 3 != 0) settle_gap(world.seed() % 3 == 1);
+    if (remedy_ == Remedy::kGivenUp || remedy_ == Remedy::kPutBack) settle_gap();
     expect_other_records(reader);
 
     mirror_.cluster.start();
@@ -40,16 +41,22 @@ class TieredGaps : private TieredCluster {
   }
 
  private:
+  enum class Remedy : std::uint8_t { kLeftOut, kGivenUp, kPutBack, kRecopied };
+
+  // Replicas roll their segments at different offsets if they roll by time.
   bool write_transactions() {
-    if (!create_tiered(topic_, {{"internal.segment.bytes", "1024"}})) return false;
+    Configs configs{{"internal.segment.bytes", "1024"}};
+    if (remedy_ == Remedy::kRecopied)
+      configs.insert({{"local.retention.ms", "-2"}, {"moldau.remote.upload.max.ms", "50"}});
+    if (!create_tiered(topic_, configs)) return false;
     writer_ = std::make_unique<TxnWriter>(cluster, topic_, 0);
     writer_->deletes_records = false;
     const auto newest = [this] { return watch.manifest(watch.watch(topic_)); };
     await("five segments", [&] { return newest() != nullptr && newest()->tail.size() >= 5; });
     writer_->finish();
     await("the producer finishing", [this] { return writer_->is_done(); });
-    world.run_for(std::chrono::seconds(1));
-    if (!await_remote(topic_)) return false;
+    world.run_for(std::chrono::seconds(5));
+    if (world.failed() || (remedy_ != Remedy::kRecopied && !await_remote(topic_))) return false;
     manifest_ = *newest();
     return true;
   }
@@ -65,7 +72,7 @@ class TieredGaps : private TieredCluster {
     gap_end_ = behind->start.value();
     for (auto each = first; each != behind; ++each)
       lost_.insert(bucket.objects.extract(keys.log(*each)));
-    if (world.seed() % 3 == 0) {
+    if (remedy_ == Remedy::kLeftOut) {
       (first - 1)->end = behind->start;
       manifest_.tail.erase(first, behind);
       bucket.objects.at(keys.manifest(manifest_.name)).bytes = encode_manifest(manifest_);
@@ -74,12 +81,29 @@ class TieredGaps : private TieredCluster {
     start_all();
   }
 
-  void settle_gap(bool gives_up) {
+  // The local retention ends while leaders change and cannot upload.
+  void await_recopy() {
+    bucket.choose_fault = [](const SimBucket::Request& request) {
+      return request.key.ends_with(".log") ? SimBucket::Fault::kRefused : SimBucket::Fault::kNone;
+    };
+    await("the report of the gap", [this] { return !watch.image().losses().empty(); });
+    world.run_for(std::chrono::seconds(2));
+    alter(topic_, {{"local.retention.ms", "100"}});
+    restart_leader(*this);
+    world.run_for(std::chrono::seconds(random.below(8)));
+    bucket.choose_fault = nullptr;
+    world.run_for(std::chrono::milliseconds(random.below(1'000)));
+    restart_leader(*this);
+    await("the gap closing", [this] { return watch.image().losses().empty(); });
+    await_remote(topic_);
+  }
+
+  void settle_gap() {
     if (!await("the report of the gap", [this] { return !watch.image().losses().empty(); })) return;
     expect(end_of_losses(watch.image(), topic_, 0, gap_start_) == gap_end_,
            "the gap has other offsets than the missing segments");
     restart_leader(*this);
-    if (!gives_up) {
+    if (remedy_ == Remedy::kPutBack) {
       bucket.objects.merge(lost_);
       await("the gap closing", [this] { return watch.image().losses().empty(); });
       return;
@@ -129,6 +153,7 @@ class TieredGaps : private TieredCluster {
   }
 
   const std::string topic_ = "holed";
+  const Remedy remedy_ = static_cast<Remedy>(world.seed() % 4);
   OperatedCluster mirror_;
   std::unique_ptr<TxnWriter> writer_;
   std::list<BatchLedger> ledgers_;

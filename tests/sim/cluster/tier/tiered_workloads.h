@@ -24,8 +24,9 @@ void run_tiered_operations(World& world);
 // discard exactly those, also if brokers die meanwhile.
 void run_tiered_failback(World& world);
 
-// Segments with transactions go missing. They are put back, given up, or left out of the manifest
-// as release 7cd35a5 did. The source and a mirror then deliver exactly the other committed records.
+// Segments with transactions go missing. They are put back, uploaded again, given up, or left out
+// of the manifest as release 7cd35a5 did. The source and a mirror then deliver exactly the other
+// committed records.
 void run_tiered_gaps(World& world);
 
 }  // namespace sim
