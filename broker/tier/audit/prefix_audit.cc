@@ -239,8 +239,9 @@ class PrefixAudit {
     // The restore of a deleted topic needs its manifests, so its last backup counts as `latest`.
     const auto last =
         std::ranges::find_if(points, [](const auto& each) { return each.has_value(); });
-    const bool stands_in = options_.rebuilds && topics_[id].is_left_over && last != points.end();
-    if (stands_in) {
+    const bool counts_as_latest =
+        options_.rebuilds && topics_[id].is_left_over && last != points.end();
+    if (counts_as_latest) {
       points[0] = *last;
       points[0]->time_ms.reset();
       points[0]->generations.front().until_ms = 0;
@@ -248,7 +249,7 @@ class PrefixAudit {
     const SegmentOrigin origin{topics_[id].name, id, static_cast<std::int32_t>(index)};
     PartitionResult result =
         co_await audit_partition(services_, options_, origin, std::move(points));
-    if (stands_in) result.outcomes[0] = {};
+    if (counts_as_latest) result.outcomes[0] = {};
     const std::string name = origin.topic + "-" + std::to_string(index) + ": ";
     for (std::size_t i = 0; const Outcome& outcome : result.outcomes)
       report_.points[i++].outcome.worsen(outcome.state, name + outcome.reason);

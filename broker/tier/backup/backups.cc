@@ -50,15 +50,18 @@ class ProblemRation {
   bool allows(const client::Error& error, base::Instant now) {
     // Another broker was faster with the same change.
     if (error.code == wire::ErrorCode::kInvalidUpdateVersion) return false;
-    const bool is_news = !error.retriable && error.what != last_;
+    const bool is_news = (!error.retriable && error.what != last_) ||
+                         (error.code == kBucketRequestFailed && last_code_ != error.code);
     if (!is_news && next_at_ && now < *next_at_) return false;
     last_ = error.what;
+    last_code_ = error.code;
     next_at_ = now + kProblemLoggedEvery;
     return true;
   }
 
  private:
   std::string last_;
+  wire::ErrorCode last_code_ = wire::ErrorCode::kNone;
   std::optional<base::Instant> next_at_;
 };
 

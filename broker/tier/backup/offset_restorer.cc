@@ -11,6 +11,7 @@
 #include "broker/tier/core/backup_comparison.h"
 #include "common/admin/share_groups.h"
 #include "common/base/return_if_error.h"
+#include "common/config/security_config.h"
 #include "common/io/task_scope.h"
 #include "common/meta/apply.h"
 #include "common/text/when.h"
@@ -65,7 +66,8 @@ OffsetRestorer::OffsetRestorer(BucketCalls& calls, const BackupName& name, proto
       reached_(name),
       facts_{.backup_time = text::format_when(name.time_ms),
              .offsets_time = text::format_when(name.time_ms)} {
-  facts_.failures = report_settings(rewind_->backup(), calls_.config());
+  facts_.failures = report_settings(rewind_->backup(), calls_.config(),
+                                    calls_.node().config.security->has_authorizer);
   const meta::ImagePtr image = calls_.node().image();
   for (const auto& topic : rewind_->backup().metadata().topics()) {
     const base::Uuid id = meta::from_proto(topic.topic_id());

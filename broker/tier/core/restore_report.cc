@@ -275,8 +275,16 @@ class RestoreReporter {
 }  // namespace
 
 std::vector<meta::Loss> report_settings(const proto::Backup& backup,
-                                        const config::TierConfig& config) {
+                                        const config::TierConfig& config, bool has_authorizer) {
   std::vector<meta::Loss> losses;
+  if (!has_authorizer &&
+      std::ranges::any_of(backup.metadata().records(), &proto::Record::has_acl)) {
+    losses.push_back({.kind = LossKind::kNotRestored,
+                      .message =
+                          "The old cluster had ACLs, but these brokers have no authorizer, so "
+                          "every client that can connect may read and change all topics. Give "
+                          "them the old brokers' security settings."});
+  }
   const auto compare = [&](const std::string& key, std::int64_t former_ms, std::int64_t own_ms) {
     if (former_ms <= own_ms) return;
     losses.push_back(holding_loss("The old brokers had " + key + "=" + std::to_string(former_ms) +

@@ -32,9 +32,11 @@ struct RestoreReport {
   std::vector<meta::Loss> only_logged;
 };
 
-// Returns the losses for the old brokers' settings that kept more in the bucket than `config` does.
+// Returns the losses for the old brokers' settings that kept more in the bucket than `config` does,
+// or that protected the records.
 std::vector<meta::Loss> report_settings(const proto::Backup& backup,
-                                        const config::TierConfig& config);
+                                        const config::TierConfig& config,
+                                        bool has_authorizer = true);
 
 // `rewind` has placed its offsets.
 RestoreReport report_restore(const Rewind& rewind, const RestoreFacts& facts);

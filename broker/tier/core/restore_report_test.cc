@@ -86,5 +86,13 @@ TEST(RestoreReport, IsBounded) {
   EXPECT_EQ(std::ranges::count(report.losses, meta::LossKind::kGap, &meta::Loss::kind), 0);
 }
 
+TEST(RestoreReport, NamesAclsThatNothingEnforces) {
+  proto::Backup backup;
+  EXPECT_TRUE(report_settings(backup, {}, false).empty());
+  backup.mutable_metadata()->add_records()->mutable_acl();
+  EXPECT_TRUE(report_settings(backup, {}, true).empty());
+  EXPECT_TRUE(report_settings(backup, {}, false).at(0).message.contains("no authorizer"));
+}
+
 }  // namespace
 }  // namespace broker::tier
