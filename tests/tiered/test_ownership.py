@@ -9,6 +9,7 @@ from harness import link
 from harness.checks import check, equal
 from harness.minio import Minio, TieredSites
 from harness.node import Moldau
+from harness.process import run
 from harness.s3_proxy import FaultProxy
 from harness.suite import Suite
 from harness.wait import until, until_equal
@@ -67,6 +68,9 @@ def drill_only_reads(sites: TieredSites) -> None:
     drill, commands = start_node(sites, minio, "--restore-read-only", settings=eager | minio.settings("prod", proxy))
     fill(sites, production, 10, 20)
     commands.run("produce", "orders", lines="rehearsed\n")
+    drill.restart()
+    mistaken = run([sites.binaries / "moldau", "dev", "--restore-read-only", "--data-dir", production.data], ok=False)
+    check("has the data of another cluster" in mistaken.err, mistaken.text())
     drill.flags.remove("--restore-read-only")
     drill.restart()
     check_records(sites, drill, lines(0, 10) + "rehearsed\n")

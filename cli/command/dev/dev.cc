@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 #include "cli/command/context.h"
 #include "cli/command/dev/dev_control.h"
@@ -27,8 +28,24 @@ struct DevChoice {
   DevOptions node;
   DevShape shape;
   std::optional<std::string> restore;  // It is empty or `latest`, or else a time.
+  bool is_drill = false;
   bool is_cluster() const { return shape.brokers || shape.controllers; }
 };
+
+// The option would make any other cluster a clone, which stops its backups.
+void check_drill_directory(const std::string& directory, bool is_used) {
+  const std::string note = directory + "/.moldau-drill";
+  if (is_used && !std::filesystem::exists(note)) {
+    throw Failure(fmt::format("--restore-read-only: {} has the data of another cluster", directory),
+                  "give the drill an empty --data-dir. For a copy of a cluster's data, use --set "
+                  "moldau.s3.restore.read.only=true",
+                  Exit::kUsage);
+  }
+  // The node reports a directory that it cannot write.
+  std::error_code ignored;
+  std::filesystem::create_directories(directory, ignored);
+  std::ofstream(note).flush();
+}
 
 // The time is fixed here, so that all brokers agree on one such as `15m`.
 void add_restore_settings(DevChoice& choice) {
@@ -46,7 +63,10 @@ void add_restore_settings(DevChoice& choice) {
   std::string directory = choice.node.data_dir;
   if (directory.empty())
     directory = choice.is_cluster() ? texts::default_cluster_dir() : texts::default_data_dir();
-  if (std::filesystem::exists(directory + (choice.is_cluster() ? "/dev.json" : "/metadata"))) {
+  const bool is_used = std::filesystem::exists(directory + "/dev.json") ||
+                       std::filesystem::exists(directory + "/metadata");
+  if (choice.is_drill) check_drill_directory(directory, is_used);
+  if (is_used) {
     fmt::print(stderr,
                "note: {} has been used before. --restore never replaces a cluster's data; to "
                "restore again, give an empty --data-dir\n",
@@ -161,6 +181,7 @@ void add_restore_options(CLI::App& command, DevChoice& choice) {
           "Restore even if the old cluster still runs. It then stops writing to the bucket")
       ->needs(restore);
   const auto set_read_only = [&choice] {
+    choice.is_drill = true;
     if (!choice.restore) choice.restore = "";
     choice.node.sets.emplace_back("moldau.s3.restore.read.only=true");
   };
