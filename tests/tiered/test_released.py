@@ -9,6 +9,7 @@ from harness.cluster import Commands
 from harness.gateway import Gateway
 from harness.wait import until
 from tiered.backups import (
+    PROMPT,
     TIERED,
     await_bucket,
     await_retention,
@@ -20,6 +21,7 @@ from tiered.backups import (
     reported,
     restore,
 )
+from tiered.test_undo import now
 
 
 def local_segments(node):
@@ -89,7 +91,34 @@ def is_restored(old, sites):
     check_application(sites, restored, schema_id, end=30, committed=0)
 
 
+def runs_beside(old, sites):
+    """Each time of the upgrade can be restored afterwards."""
+    cluster = sites.new_cluster(2, 1, {**PROMPT, **sites.start_minio().settings("prod"), "min.insync.replicas": "1"})
+    for member in cluster.members():
+        member.binary = str(old / Path(member.binary).name)
+    cluster.start()
+    commands, times = sites.commands(cluster.bootstrap), []
+    commands.run("topic", "create", "orders", "-r", "2", *TIERED, "-c", "local.retention.ms=1")
+    first, second, new = *cluster.brokers, sites.binaries
+    for member, release in (first, new), (first, old), (second, new), (first, new), (cluster.controllers[0], new):
+        commands.run("produce", "orders", lines=lines(10 * len(times), 10 * len(times) + 10))
+        await_bucket(cluster.brokers)
+        times.append(now())
+        member.binary = str(release / Path(member.binary).name)
+        member.restart()
+        until("the cluster is healthy", link.TIMEOUT,
+              lambda: commands.run("cluster", "health", code=None).startswith("healthy"))
+        equal(consume(commands, "orders"), lines(0, 10 * len(times)), "the records")
+    check("needs feature version" in commands.run("loss", "list", code=1), "no losses are recorded yet")
+    commands.run("cluster", "upgrade", "finalize", "--yes")
+    await_bucket(cluster.brokers)
+    for count, time in enumerate(times, 1):
+        commands.run("topic", "restore", "orders", "--time", time, "--as", f"copy{count}")
+        equal(consume(commands, f"copy{count}"), lines(0, 10 * count), f"the records of {time}")
+
+
 def run_released(suite, sites):
-    for title, test in (("a bucket of {} goes on", goes_on), ("a backup of {} is restored", is_restored)):
+    for title, test in (("a bucket of {} goes on", goes_on), ("a backup of {} is restored", is_restored),
+                        ("brokers of {} run beside these", runs_beside)):
         for name, old in releases.at_hand(suite, f"released: {title}", releases.WITH_GATEWAY, sites.long):
-            sites.run(suite, name, functools.partial(test, old))
+            sites.run(suite, name, functools.partial(test, old), long=test is runs_beside)

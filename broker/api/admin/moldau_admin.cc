@@ -10,6 +10,7 @@
 #include "broker/hosting/partition_table.h"
 #include "broker/link/links.h"
 #include "broker/partition/partition.h"
+#include "common/base/level.h"
 #include "common/wire/msg/moldau_admin_request.h"
 #include "common/wire/msg/moldau_admin_response.h"
 #include "proto/link_methods.h"
@@ -24,16 +25,20 @@ using wire::ErrorCode;
 
 // What Kafka's own protocol has no word for, or fewer words than people need.
 constexpr std::string_view kMethods[] = {
-    proto::methods::kAddVoter,           proto::methods::kAlterLink,
-    proto::methods::kAlterMirrors,       proto::methods::kAlterPartitionReassignments,
-    proto::methods::kClusterHealth,      proto::methods::kDescribeLinks,
-    proto::methods::kDescribeQuorum,     proto::methods::kDrainBroker,
-    proto::methods::kElectLeaders,       proto::methods::kListPartitionReassignments,
-    proto::methods::kMayRestart,         proto::methods::kRebalance,
-    proto::methods::kRemoveVoter,        proto::methods::kResumeBroker,
-    proto::methods::kUnregisterBroker,   proto::methods::kListLosses,
-    proto::methods::kAcknowledgeLosses,  proto::methods::kRestoreTopic,
-    proto::methods::kCancelTopicRestore, proto::methods::kListTopicRestores,
+    proto::methods::kAddVoter,         proto::methods::kAlterLink,
+    proto::methods::kAlterMirrors,     proto::methods::kAlterPartitionReassignments,
+    proto::methods::kClusterHealth,    proto::methods::kDescribeLinks,
+    proto::methods::kDescribeQuorum,   proto::methods::kDrainBroker,
+    proto::methods::kElectLeaders,     proto::methods::kListPartitionReassignments,
+    proto::methods::kMayRestart,       proto::methods::kRebalance,
+    proto::methods::kRemoveVoter,      proto::methods::kResumeBroker,
+    proto::methods::kUnregisterBroker,
+};
+// Below this feature version the controllers may not know these, and have recorded nothing.
+constexpr std::string_view kLossLevelMethods[] = {
+    proto::methods::kListLosses,        proto::methods::kAcknowledgeLosses,
+    proto::methods::kRestoreTopic,      proto::methods::kCancelTopicRestore,
+    proto::methods::kListTopicRestores,
 };
 
 base::Bytes traffic_of(Node& node) {
@@ -94,7 +99,15 @@ void moldau_admin(Context& context, const wire::MoldauAdminRequest& request,
       request.method == proto::methods::kVerifyLink) {
     return check_link(context, request, std::move(reply));
   }
-  if (std::ranges::find(kMethods, request.method) == std::end(kMethods)) {
+  const bool needs_loss_level = std::ranges::count(kLossLevelMethods, request.method) > 0;
+  if (needs_loss_level && context.node.image()->level() < base::kLossLevel) {
+    response.error_code = ErrorCode::kUnsupportedVersion;
+    response.error_message =
+        "This needs feature version " + std::to_string(base::kLossLevel) +
+        ": see `moldau cluster upgrade status`. Until then, `moldau cluster health` shows losses.";
+    return reply(response);
+  }
+  if (!needs_loss_level && std::ranges::find(kMethods, request.method) == std::end(kMethods)) {
     response.error_code = ErrorCode::kUnsupportedVersion;
     response.error_message = "unknown method " + request.method;
     return reply(response);

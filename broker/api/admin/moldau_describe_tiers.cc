@@ -136,8 +136,10 @@ void add_unrecorded_losses(const Node& node, std::vector<TiersResponse::Problem>
   for (const meta::Loss& loss : node.loss_reports->unrecorded()) {
     if (can_be_recorded && node.clock.wall_ms() - loss.time_ms < kUnrecordedLossMs) continue;
     if (lost.message.empty())
-      lost.message = "The controllers have not recorded this loss yet: " + loss.subject() + ". " +
-                     loss.message;
+      lost.message =
+          (can_be_recorded ? "The controllers have not recorded this loss yet: "
+                           : "Finish and finalize the upgrade before you acknowledge this loss: ") +
+          loss.subject() + ". " + loss.message;
     if (loss.partition >= 0)
       count_in_problem(lost, {.topic = loss.topic, .partition = loss.partition});
   }
