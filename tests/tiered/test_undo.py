@@ -3,6 +3,7 @@
 import datetime
 import json
 import os
+import re
 import shutil
 from pathlib import Path
 from typing import Any
@@ -16,7 +17,7 @@ from harness.minio import Minio, TieredSites
 from harness.node import Moldau, Settings
 from harness.suite import Suite
 from harness.wait import until
-from tiered.backups import PROMPT, TIERED, await_backup, await_bucket, consume, lines, lose, new_node
+from tiered.backups import PROMPT, TIERED, await_backup, await_bucket, consume, lines, lose, new_node, output
 from tiered.raw_topic import RawTopic
 
 INCOMPLETE = 7
@@ -173,6 +174,24 @@ def missing_records_are_named(sites: TieredSites) -> None:
     check("records-lost" in commands.run("cluster", "health", "--json", code=None), "the health hides the loss")
 
 
+def topic_is_replaced(sites: TieredSites) -> None:
+    """Follows the manual. The first segment is missing, and a consumer that remembers offset 0 must go on behind it."""
+    minio = sites.start_minio()
+    node, commands = start(sites, minio)
+    commands.run("topic", "create", "orders", *TIERED)
+    fill(node, commands, 0, 3)
+    minio.delete(keys(minio, "orders", ".log")[0])
+    advice = commands.run("topic", "restore", "orders", "--time", now(), "--as", "checked", code=INCOMPLETE)
+    equal(RawTopic(node, "checked").fetch(0)["ErrorCode"], 0, "the error at a missing offset")
+    seek = re.findall(r"moldau (group seek .*--execute)", advice)[0]
+    commands.run(*seek.replace("GROUP", "billing").replace("OFFSET", "15").split())
+    equal(output(commands, "consume", "checked", "-g", "billing", "-e"), lines(15, 30), "what the group reads")
+    commands.run("topic", "delete", "orders", "--yes")
+    await_backup(node)
+    restore(commands, "checked", "now", "orders")
+    equal(consume(commands, "orders"), lines(10, 30), "the replaced topic")
+
+
 def cut_records_come_back(sites: TieredSites) -> None:
     minio = sites.start_minio()
     proxy = sites.start_proxy(minio)
@@ -307,6 +326,7 @@ def run_undo(suite: Suite, sites: TieredSites) -> None:
     for name, test in (("late uploads and transactions end at the time", late_uploads_and_transactions),
                        ("later records with old timestamps stay out", later_records_with_old_timestamps),
                        ("missing records are named", missing_records_are_named),
+                       ("a checked copy replaces its topic", topic_is_replaced),
                        ("cut records come back after a return to a snapshot", cut_records_come_back),
                        ("earlier generations are restored", earlier_generations),
                        ("partitions and topics that the backup lacks are found", partitions_after_the_backup),

@@ -155,9 +155,12 @@ bool guard(Context& context, wire::MoldauAdminRequest& request,
   Permission row = *permission_of("MoldauAdmin");
   row.api = request.method;
   if (!Permit(context.caller, row).cluster()) return deny(reply, kClusterDenied);
-  return request.method != proto::methods::kRestoreTopic ||
-         may_restore_topic(context.caller, request) ||
-         deny(reply, wire::ErrorCode::kTopicAuthorizationFailed);
+  if (request.method != proto::methods::kRestoreTopic || may_restore_topic(context.caller, request))
+    return true;
+  reply({.error_code = wire::ErrorCode::kTopicAuthorizationFailed,
+         .error_message =
+             "Not authorized: a restore needs Read on the old name and Create on the new one."});
+  return false;
 }
 
 bool guard(Context& context, wire::CreateAclsRequest& request,

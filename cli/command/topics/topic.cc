@@ -34,20 +34,6 @@ struct CreateOptions {
   bool dry_run = false;
 };
 
-// A topic that was just made takes a moment to reach every broker; the next command should not
-// stumble over that. Gives up quietly.
-void await_visible(Cluster& cluster, const std::string& name) {
-  Deadline until = cluster.deadline().within(std::chrono::milliseconds(5000));
-  while (!until.passed()) {
-    auto topic = cluster.try_topic(name, false, until);
-    if (topic) {
-      auto starts = list_offsets_leniently(cluster, *topic, kEarliest);
-      if (std::ranges::all_of(starts, [](const auto& start) { return start.has_value(); })) return;
-    }
-    pause_for(std::chrono::milliseconds(20));
-  }
-}
-
 std::vector<admin::NewTopic> new_topics(const CreateOptions& options) {
   std::vector<admin::NewTopic> topics;
   for (const std::string& name : options.names) {

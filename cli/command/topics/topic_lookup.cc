@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "cli/client/interrupt.h"
+#include "cli/client/offsets.h"
 #include "common/admin/topics.h"
 #include "common/base/suggest.h"
 #include "common/cli/table.h"
@@ -52,6 +54,18 @@ std::vector<std::int32_t> partitions_in(const TopicInfo& topic,
                   fmt::format("its partitions are 0 to {}", count - 1));
   }
   return all;
+}
+
+void await_visible(Cluster& cluster, const std::string& name) {
+  Deadline until = cluster.deadline().within(std::chrono::milliseconds(5000));
+  while (!until.passed()) {
+    auto topic = cluster.try_topic(name, false, until);
+    if (topic) {
+      auto starts = list_offsets_leniently(cluster, *topic, kEarliest);
+      if (std::ranges::all_of(starts, [](const auto& start) { return start.has_value(); })) return;
+    }
+    pause_for(std::chrono::milliseconds(20));
+  }
 }
 
 }  // namespace cli

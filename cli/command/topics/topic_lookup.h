@@ -23,4 +23,7 @@ void warn_of_cluster_state(Context& context, const std::vector<std::string>& nam
 std::vector<std::int32_t> partitions_in(const TopicInfo& topic,
                                         const std::vector<std::int32_t>& wanted);
 
+// Waits for up to 5 s until the leaders of a new topic answer, so that the next command finds it.
+void await_visible(Cluster& cluster, const std::string& name);
+
 }  // namespace cli

@@ -11,6 +11,7 @@
 #include "cli/command/admin_options.h"
 #include "cli/command/cluster/config_change.h"
 #include "cli/command/leaf.h"
+#include "cli/command/topics/topic_lookup.h"
 #include "common/meta/apply.h"
 #include "common/meta/tier/bucket.h"
 #include "common/meta/tier/loss.h"
@@ -114,6 +115,7 @@ proto::TopicRestore await_restore(proto::TopicRestore restore, Context& context)
 }
 
 void add_restore_outcome(const proto::TopicRestore& restore, Context& context, View& view) {
+  await_visible(context.cluster(), restore.name());
   view.json["missing"] = Json::array();
   const auto reply = context.admin().call<proto::ListLossesReply>(
       proto::methods::kListLosses, proto::ListLossesRequest(), "losses");
@@ -131,7 +133,7 @@ void add_restore_outcome(const proto::TopicRestore& restore, Context& context, V
   view.text += fmt::format(
       "The records have their old offsets, but the offsets of groups are not restored. Set them "
       "before consumers start:\n"
-      "  moldau group seek GROUP --topic {} --to OFFSET{}\n",
+      "  moldau group seek GROUP --topic {} --to OFFSET --execute{}\n",
       restore.name(), context.connection_words());
 }
 
