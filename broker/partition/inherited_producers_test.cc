@@ -101,6 +101,16 @@ TEST_F(InheritedProducers, StayAbortedAfterAnOlderMarker) {
   EXPECT_EQ(aborted->front().first_offset, base::Offset(2));
 }
 
+// Goal: after an unclean election, no batch joins an open transaction, but its marker still counts.
+TEST_F(InheritedProducers, DoNotContinueATransactionAcrossAnUncleanElection) {
+  ASSERT_EQ(write(5, 0), kNone);
+  elect_uncleanly(1);
+  leader().partition->tiers.end_manifest_wait(role.set.leader_epoch);
+  EXPECT_EQ(write(5, 1), kOutOfOrderSequenceNumber);
+  EXPECT_EQ(mark(5, 3), kNone);
+  for (const int sequence : {1, 2}) EXPECT_EQ(write(5, sequence), kNone);
+}
+
 // Goal: a follower has the leader's state, before and after the producer's first write. Method: it
 // copies, crashes and recovers each time.
 TEST_F(InheritedProducers, AreTheSameOnARestartedFollower) {

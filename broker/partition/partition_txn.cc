@@ -17,6 +17,16 @@ bool is_open(const ProducerStates& producers, base::ProducerId id, base::Produce
   return entry != nullptr && entry->current_txn_first_offset && entry->producer_epoch == epoch;
 }
 
+// An unclean leader may lack a transaction's marker, and the producer's next commit would then
+// include those records. The sequence does not show that, so the producer is made to abort.
+bool may_lack_marker(const LockedPartition& locked, base::ProducerId id) {
+  const auto unclean_epoch = locked.state.role().protected_from;
+  if (unclean_epoch <= base::LeaderEpoch(0)) return false;
+  const auto epoch =
+      locked.log->epochs().epoch_at(locked.log->producers().find(id)->last_data_offset());
+  return epoch && epoch < unclean_epoch;
+}
+
 }  // namespace
 
 std::optional<TxnGuard> PartitionTxns::begin_verification(base::ProducerId producer_id,
@@ -96,7 +106,12 @@ bool PartitionTxns::admit(LockedPartition& locked, const record::BatchView& batc
     if (verdict.kind != ProducerVerdict::Kind::kRefused)
       guards(locked).break_all(batch.producer_id());
   } else if (origin == AppendOrigin::kClient && batch.is_transactional()) {
-    if (is_open(locked.log->producers(), batch.producer_id(), batch.producer_epoch())) return true;
+    if (is_open(locked.log->producers(), batch.producer_id(), batch.producer_epoch())) {
+      if (!may_lack_marker(locked, batch.producer_id())) return true;
+      append.error = ErrorCode::kOutOfOrderSequenceNumber;
+      append.message = "the transaction began before an unclean election, and must be aborted";
+      return false;
+    }
     if (append.guard && guards(locked).is_whole(batch.producer_id(), *append.guard)) return true;
     if (MUTANT("txn-begins-unverified")) return true;
     verdict.kind = ProducerVerdict::Kind::kRefused;

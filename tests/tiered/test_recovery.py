@@ -22,6 +22,8 @@ from tiered.backups import PROMPT, await_backup
 HISTORY = numbered(3, "history")
 OLDER = "is older than its backup"
 CONTROLLERS = "Back up and restore the controllers"
+UNCLEAN = ("A segment is missing", "All replicas are damaged or lost", "Force an unclean leader election",
+           "Committed records were truncated")
 
 
 class TieredCluster(RecoveryCluster):
@@ -49,9 +51,10 @@ class TieredCluster(RecoveryCluster):
         self.moldau("topic", "alter", topic, "-c", "local.retention.ms=-2")
 
     def await_healthy(self) -> None:
-        """Restored controllers report a loss, which `follow` checks at the end."""
+        """Restored controllers and unclean elections report a loss, which `follow` checks at the end."""
         until("the cluster is healthy", WAIT, lambda: self.is_healthy() or (
-            self.findings() == ["records-lost"] and all(OLDER in loss["message"] for loss in self.losses())))
+            self.findings() == ["records-lost"]
+            and all(OLDER in loss["message"] or loss["kind"] == "unclean" for loss in self.losses())))
 
     def losses(self) -> list[dict[str, Any]]:
         return list(json.loads(self.attempt("loss", "list", "--json").stdout)["losses"])
@@ -176,7 +179,8 @@ def follow(heading: str, test: Callable[..., None], sites: TieredSites) -> None:
         for loss in cluster.losses():
             check(OLDER in loss["message"], str(loss))
     else:
-        equal(cluster.losses(), [], "the losses")
+        is_unclean = heading in UNCLEAN or test is lose_all_disks
+        equal([loss["kind"] for loss in cluster.losses()], ["unclean"] if is_unclean else [], "the losses")
 
 
 def damaged_batch_is_uploaded(sites: TieredSites) -> None:
