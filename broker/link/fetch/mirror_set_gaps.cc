@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/link/fetch/mirror_set.h"
+#include "broker/membership/loss_reports.h"
 #include "common/admin/requests.h"
 #include "common/base/return_if_error.h"
 
@@ -45,9 +46,22 @@ io::Task<client::Try<SourceGap::Marker>> MirrorSet::find_marker(
   const auto before = co_await read_committed(asked, from);
   CO_RETURN_IF_ERROR(before);
   if (!is_aborted_in(*before)) {
+    const base::Offset first = record::BatchView::parse((*before)->records.bytes)->base_offset();
+    if (first <= from) co_return kCommit;
     // The check for missed tombstones decides about a transaction that compaction has removed.
-    co_return record::BatchView::parse((*before)->records.bytes)->base_offset() <= from ? kCommit
-                                                                                        : kNone;
+    if (first < gap->start) co_return kNone;
+    const bool is_recorded = node_.loss_reports->record(
+        {.kind = meta::LossKind::kAborted,
+         .topic = asked.question.partition.first,
+         .topic_id = asked.key.topic_id,
+         .partition = asked.key.partition,
+         .start = from,
+         .end = gap->start,
+         .message =
+             "The mirror's source has lost a transaction among these records with its marker. "
+             "Its outcome is unknown, so it is aborted."});
+    if (is_recorded) co_return kAbort;
+    co_return std::unexpected(client::Error{.what = "the abort of one is not recorded yet"});
   }
   const auto behind = co_await read_committed(asked, gap->end);
   CO_RETURN_IF_ERROR(behind);
