@@ -4,7 +4,7 @@ import re
 import time
 
 from harness import link
-from harness.checks import check, equal
+from harness.checks import Failed, check, equal
 from harness.cluster import Commands
 from harness.minio import TieredSites
 from harness.suite import Suite
@@ -65,7 +65,7 @@ def old_retention_in_an_outage_is_undone(sites: TieredSites) -> None:
     minio = sites.start_minio()
     production, proxy = start_production(sites, minio), sites.start_proxy(minio)
     before = sites.commands(production.bootstrap)
-    before.run("topic", "create", "kept", *TIERED, "-c", "retention.ms=15000")
+    before.run("topic", "create", "kept", *TIERED)
     before.run("produce", "kept", lines="old\n")
     await_bucket([production])
     production.pause()
@@ -75,9 +75,10 @@ def old_retention_in_an_outage_is_undone(sites: TieredSites) -> None:
     await_backup(production)
     lose(production)
     proxy.set(refused=1)
-    snapshot.settings |= EAGER
+    snapshot.settings |= EAGER | {"log.retention.ms": "1"}
     snapshot.start()
-    until_equal("the offsets", link.TIMEOUT, lambda: link.offsets(snapshot.bootstrap, "kept"), [(1, 1)])
+    until("the record expires", link.TIMEOUT, lambda: link.offsets(snapshot.bootstrap, "kept") == [(1, 1)],
+          retry_on=(Failed,))
     proxy.set()
     commands = sites.commands(snapshot.bootstrap)
     when = named_time(await_loss(commands, "is older than"))

@@ -128,8 +128,11 @@ io::Task<CopyResult<GapMarkers>> build_gap_markers(PartitionObjects* objects, Ma
   std::vector<LostMarker> lost;
   for (const ProducerEntry* each : open) {
     const base::Offset first = *each->current_txn_first_offset;
-    if (after->open.contains(first) || after->aborted.contains(first)) continue;
     const bool is_aborted = before->aborted.contains(first);
+    // A restore has aborted it behind the gap, because it could not read the marker.
+    if (after->aborted.contains(first) && before->is_known && !is_aborted && !out.undecided)
+      out.undecided = {first, query.gap.start};
+    if (after->open.contains(first) || after->aborted.contains(first)) continue;
     lost.push_back({*each, knows_commits && !is_aborted});
     if (!knows_commits && !is_aborted && !out.undecided) out.undecided = {first, query.gap.start};
   }

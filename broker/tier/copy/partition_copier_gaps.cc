@@ -16,8 +16,9 @@ constexpr const char* kSegmentsAreMissing =
     "The manifest lists segments whose objects are missing from the bucket, or are cut short.";
 constexpr const char* kIndexesAreMissing =
     "Objects of these segments are missing or cut short. Some lack only their indexes, which this "
-    "leader cannot rebuild. Their .log objects still have the records, and giving up deletes "
-    "those. Try `moldau topic restore` first.";
+    "leader cannot rebuild. Their .log objects still have the records, which the prefix's owner "
+    "deletes "
+    "if it gives them up. Try `moldau topic restore` first.";
 
 }  // namespace
 

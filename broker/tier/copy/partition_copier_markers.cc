@@ -53,9 +53,9 @@ io::Task<CopyResult<std::optional<RemoteSegment>>> PartitionCopier::put_markers(
   }
   auto markers = co_await build_gap_markers(&objects_, std::move(query));
   CO_RETURN_IF_ERROR(markers);
-  if (markers->log.empty()) co_return std::nullopt;
   if (markers->undecided && !losses_.record_abort(*markers->undecided))
     co_return copy_error("The controllers have yet to record that a transaction is aborted.");
+  if (markers->log.empty()) co_return std::nullopt;
   markers->segment.id = next_id();
   markers->segment.copied_ms = services_.clock.wall_ms();
   const auto written = co_await objects_.put_segment(

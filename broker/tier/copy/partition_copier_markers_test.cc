@@ -82,6 +82,23 @@ TEST_F(LostMarkers, TakeThePlaceOfMissingSegments) {
   EXPECT_EQ(open_losses(), "");
 }
 
+// Goal: a restore that aborts a transaction because its commit is missing says so.
+TEST_F(LostMarkers, TheAbortOfARestoreIsReported) {
+  shrink_isr(3);
+  commit(1);
+  begin(1);
+  end(1, true);
+  const RemoteSegment last = copy_first(2).copier.manifest()->tail.back();
+  ASSERT_EQ(last.start, base::Offset(2));
+  bucket.objects.erase(keys.log(last));
+  bucket.objects.erase(keys.indexes(last));
+  auto& copier = restore(1000, 0);
+  run(copier);
+  losses.at(0).is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(open_losses(), "aborted: t-0, offsets 1 to 1");
+}
+
 // Goal: lost indexes are not rebuilt if only they knew how a transaction has ended.
 TEST_F(LostMarkers, AGapSaysThatRecordsWithoutIndexesStillExist) {
   for (const int producer : {1, 2}) begin(producer);

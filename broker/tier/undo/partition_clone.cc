@@ -118,9 +118,10 @@ class PartitionClone {
       } else if (index > 0 && !copies_[index - 1]) {
         out.missing.back().end = segment.end;
       } else {
-        out.missing.push_back(
-            {std::max(segment.start, old.start), segment.end,
-             "Their objects are missing or damaged. " + copies_[index].error().message});
+        out.missing.push_back({std::max(segment.start, old.start), segment.end,
+                               "Their objects are missing or damaged. If the source has uploaded "
+                               "them again, a later time has them. " +
+                                   copies_[index].error().message});
       }
     }
     if (out.manifest.start == out.manifest.end) clear(out.manifest, old.end);
@@ -137,15 +138,16 @@ class PartitionClone {
     MarkerQuery query{.manifest = manifest_, .gap = gap, .epochs = manifest_->epochs};
     auto markers = co_await build_gap_markers(&source_, std::move(query));
     CO_RETURN_IF_ERROR(markers);
-    if (markers->log.empty()) co_return CopyResult<>();
-    RemoteSegment& segment = markers->segment;
-    segment.id = id_of(index - 1, markers->log, markers->indexes);
-    segment.copied_ms = segments_[index]->copied_ms;
-    const auto written = co_await target_.put_segment(
-        segment, std::move(markers->log), std::move(markers->indexes), manifest_->epochs);
-    CO_RETURN_IF_ERROR(written);
-    manifest.end = manifest.tail.back().end = segment.start;
-    append(manifest, segment, manifest_->epochs);
+    if (!markers->log.empty()) {
+      RemoteSegment& segment = markers->segment;
+      segment.id = id_of(index - 1, markers->log, markers->indexes);
+      segment.copied_ms = segments_[index]->copied_ms;
+      const auto written = co_await target_.put_segment(
+          segment, std::move(markers->log), std::move(markers->indexes), manifest_->epochs);
+      CO_RETURN_IF_ERROR(written);
+      manifest.end = manifest.tail.back().end = segment.start;
+      append(manifest, segment, manifest_->epochs);
+    }
     if (const auto& range = markers->undecided)
       out->missing.push_back({range->start, range->end, kOutcomeIsUnknown});
     co_return CopyResult<>();
