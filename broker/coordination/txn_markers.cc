@@ -5,6 +5,8 @@
 
 #include "broker/coordination/group_coordinators.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/hosting/undecided_loss.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/broker_peers.h"
 #include "common/base/diag.h"
@@ -30,8 +32,40 @@ class MarkerWait final : public PartitionListener {
 
 }  // namespace
 
+bool abort_hanging_transaction(Node& node, const std::shared_ptr<Partition>& partition,
+                               const txn::Producer& producer, io::Executor& back) {
+  std::optional<ProducerEntry> open;
+  partition->try_log([&](const Log& log) {
+    const ProducerEntry* entry = log.producers().find(producer.id);
+    if (entry != nullptr && entry->current_txn_first_offset &&
+        entry->producer_epoch < producer.epoch)
+      open = *entry;
+    return true;
+  });
+  if (!open || partition->is_mirror() ||
+      !partition->txns.has_open_transaction(producer.id, open->producer_epoch))
+    return false;
+  // A leader that has been replaced merely lacks the real marker, and never commits this one.
+  auto report = [&node, loss = undecided_loss(*partition, *open->current_txn_first_offset,
+                                              open->last_data_offset() + 1)](ErrorCode error) {
+    if (error == ErrorCode::kNone) node.loss_reports->record(loss);
+  };
+  write_marker(node, {partition->topic(), partition->index()},
+               {.producer = {producer.id, open->producer_epoch},
+                .coordinator_epoch = std::max(open->coordinator_epoch, 0)},
+               back, std::move(report));
+  return true;
+}
+
 void write_marker(Node& node, const txn::TopicPartition& at, const TxnMarker& marker,
                   io::Executor& back, std::move_only_function<void(ErrorCode)> done) {
+  const auto partition = node.partitions->find(at.topic, at.partition);
+  // From transaction version 2 on, a marker has the epoch after that of its records.
+  const base::ProducerEpoch written_in(
+      static_cast<std::int16_t>(std::max(marker.producer.epoch.value() - 1, 0)));
+  if (marker.commit && partition != nullptr &&
+      abort_hanging_transaction(node, partition, {marker.producer.id, written_in}, back))
+    return done(ErrorCode::kNotEnoughReplicas);
   if (at.topic == kOffsetsTopic) {
     return node.groups->end_transaction(
         at.partition,
@@ -41,7 +75,6 @@ void write_marker(Node& node, const txn::TopicPartition& at, const TxnMarker& ma
                     .transaction_version = marker.transaction_version}},
         back, std::move(done));
   }
-  const auto partition = node.partitions->find(at.topic, at.partition);
   if (partition == nullptr) {
     const bool is_known = node.image()->topic(at.topic) != nullptr;
     return done(is_known ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kUnknownTopicOrPartition);

@@ -33,6 +33,12 @@ struct TxnMarker {
 void write_marker(Node& node, const txn::TopicPartition& at, const TxnMarker& marker,
                   io::Executor& back, std::move_only_function<void(wire::ErrorCode)> done);
 
+// Call this once the coordinator has ended the producer's transactions of all earlier epochs. One
+// that is still open in the partition has lost its marker, and must not end with a later one.
+// Returns whether there is one. It is then being aborted, and the caller has its request repeated.
+bool abort_hanging_transaction(Node& node, const std::shared_ptr<Partition>& partition,
+                               const txn::Producer& producer, io::Executor& back);
+
 // Writes the markers of one shard's orders until all are there. Lives on the shard's reactor.
 class MarkerSender : public std::enable_shared_from_this<MarkerSender> {
  public:

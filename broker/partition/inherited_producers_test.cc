@@ -52,6 +52,12 @@ class InheritedProducers : public ::testing::Test, public test::TieredReplicas {
     leader().partition->append(batch, 1000, AppendOrigin::kCoordinator);
     return batch.error;
   }
+  bool is_open_after_unclean_election(int id) {
+    elect_uncleanly(id);
+    leader().partition->tiers.end_manifest_wait(role.set.leader_epoch);
+    return leader().partition->txns.has_open_transaction(base::ProducerId(1),
+                                                         base::ProducerEpoch(5));
+  }
   std::int64_t end() { return leader().partition->bounds().end.value(); }
   base::Bytes state_of(int id) {
     return at(id).partition->with_log([](Log& log) { return log.producers().encode_snapshot(); });
@@ -101,14 +107,23 @@ TEST_F(InheritedProducers, StayAbortedAfterAnOlderMarker) {
   EXPECT_EQ(aborted->front().first_offset, base::Offset(2));
 }
 
-// Goal: after an unclean election, no batch joins an open transaction, but its marker still counts.
-TEST_F(InheritedProducers, DoNotContinueATransactionAcrossAnUncleanElection) {
+// Goal: no later commit includes a transaction that was open at an unclean election.
+TEST_F(InheritedProducers, LoseTheirTransactionInAnUncleanElection) {
   ASSERT_EQ(write(5, 0), kNone);
-  elect_uncleanly(1);
-  leader().partition->tiers.end_manifest_wait(role.set.leader_epoch);
-  EXPECT_EQ(write(5, 1), kOutOfOrderSequenceNumber);
-  EXPECT_EQ(mark(5, 3), kNone);
-  for (const int sequence : {1, 2}) EXPECT_EQ(write(5, sequence), kNone);
+  EXPECT_FALSE(is_open_after_unclean_election(1));
+  EXPECT_EQ(write(5, 1), kNone);
+}
+
+// Goal: without fsync that holds too, but not for the mere crash of the last in-sync replica.
+TEST_F(InheritedProducers, KeepTheirTransactionWhenAnUnsyncedLeaderRestarts) {
+  config = std::make_shared<config::TopicConfig>(*config);
+  config->durability = config::Durability::kReplicated;
+  apply_config();
+  ASSERT_EQ(write(5, 0), kNone);
+  replicate();
+  EXPECT_TRUE(is_open_after_unclean_election(1));
+  EXPECT_FALSE(is_open_after_unclean_election(2));
+  EXPECT_EQ(end(), 2);
 }
 
 // Goal: a follower has the leader's state, before and after the producer's first write. Method: it

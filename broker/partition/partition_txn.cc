@@ -17,16 +17,6 @@ bool is_open(const ProducerStates& producers, base::ProducerId id, base::Produce
   return entry != nullptr && entry->current_txn_first_offset && entry->producer_epoch == epoch;
 }
 
-// An unclean leader may lack a transaction's marker, and the producer's next commit would then
-// include those records. The sequence does not show that, so the producer is made to abort.
-bool may_lack_marker(const LockedPartition& locked, base::ProducerId id) {
-  const auto unclean_epoch = locked.state.role().protected_from;
-  if (unclean_epoch <= base::LeaderEpoch(0)) return false;
-  const auto epoch =
-      locked.log->epochs().epoch_at(locked.log->producers().find(id)->last_data_offset());
-  return epoch && epoch < unclean_epoch;
-}
-
 }  // namespace
 
 std::optional<TxnGuard> PartitionTxns::begin_verification(base::ProducerId producer_id,
@@ -106,12 +96,7 @@ bool PartitionTxns::admit(LockedPartition& locked, const record::BatchView& batc
     if (verdict.kind != ProducerVerdict::Kind::kRefused)
       guards(locked).break_all(batch.producer_id());
   } else if (origin == AppendOrigin::kClient && batch.is_transactional()) {
-    if (is_open(locked.log->producers(), batch.producer_id(), batch.producer_epoch())) {
-      if (!may_lack_marker(locked, batch.producer_id())) return true;
-      append.error = ErrorCode::kOutOfOrderSequenceNumber;
-      append.message = "the transaction began before an unclean election, and must be aborted";
-      return false;
-    }
+    if (is_open(locked.log->producers(), batch.producer_id(), batch.producer_epoch())) return true;
     if (append.guard && guards(locked).is_whole(batch.producer_id(), *append.guard)) return true;
     if (MUTANT("txn-begins-unverified")) return true;
     verdict.kind = ProducerVerdict::Kind::kRefused;
@@ -133,23 +118,31 @@ void PartitionTxns::on_leadership_change(LockedPartition& locked) {
 // were committed. A transaction whose records are all deleted can be aborted whoever owns it.
 // The same goes for a restored topic. Only stable records are copied to the bucket, so a
 // transaction that is open among the remote records has lost its marker too.
+// After an unclean election any may have, and its producer's next commit must not include it.
 void PartitionTxns::abort_orphans(LockedPartition& locked) {
   auto* leading = locked.state.as<ReplicaState::Leading>();
   if (leading == nullptr || MUTANT("link-leaves-transactions-open")) return;
   Log& log = *locked.log;
   const auto before = leading->has_aborted_foreign ? std::nullopt : locked.state.foreign_before();
+  const bool is_synced = locked.config->durability == config::Durability::kFsync;
+  const auto unclean =
+      leading->has_aborted_foreign ? std::nullopt : locked.state.lacks_markers_before(is_synced);
   const base::Offset local_start = log.local_start_offset();
   const auto is_remote = [&, has_remote = local_start > log.start_offset()](const auto& first) {
     return has_remote && first && *first < local_start;
   };
-  if (!before && !is_remote(log.producers().first_unstable_offset())) return;
+  if (!before && !unclean && !is_remote(log.producers().first_unstable_offset())) return;
   const base::WallMs now = locked.services.clock->wall_ms();
   std::vector<base::Bytes> markers;
+  std::optional<std::pair<base::Offset, base::Offset>> undecided;
   for (const ProducerEntry* entry : log.producers().with_open_transactions()) {
     const base::Offset last = entry->last_data_offset();
     const bool is_foreign =
         before && (last < log.start_offset() || log.epochs().epoch_at(last) < before);
-    if (!is_foreign && !is_remote(entry->current_txn_first_offset)) continue;
+    const bool is_undecided = unclean && log.epochs().epoch_at(last).value_or(*unclean) < *unclean;
+    if (!is_foreign && !is_undecided && !is_remote(entry->current_txn_first_offset)) continue;
+    if (is_undecided && !undecided)
+      undecided = {*entry->current_txn_first_offset, log.end_offset()};
     markers.push_back(record::build_end_txn_marker(
         {.commit = false, .coordinator_epoch = std::max(entry->coordinator_epoch, 0)},
         entry->producer_id, entry->producer_epoch, now));
@@ -160,6 +153,7 @@ void PartitionTxns::abort_orphans(LockedPartition& locked) {
     if (!appended) return;  // Partition::on_time() tries again.
     locked.after_write(appended->bytes, appended->rolled);
     locked.sync_for_waiter();
+    locked.later.aborted_undecided = undecided;
   }
   leading->has_aborted_foreign = true;
 }

@@ -1,20 +1,21 @@
-"""Tests transactions after a return to volume snapshots."""
+"""Tests transactions after a return to volume snapshots, and after an unclean election."""
 
+import functools
 import subprocess
 import time
 
-from confluent_kafka import Producer
+from confluent_kafka import Consumer, Producer, TopicPartition
 
 from harness.checks import equal
 from harness.minio import TieredSites
-from harness.node import MoldauNode
+from harness.node import Moldau
 from harness.suite import Suite
 from harness.wait import until, until_equal
-from tiered.backups import TIERED, await_bucket, consume, lose, new_node, reported
+from tiered.backups import TIERED, await_bucket, consume, lose, new_node, output, reported
 from tiered.raw_topic import LATEST, WAIT, RawTopic, RawTransactions
 
 
-def run_application(node: MoldauNode, transactional_id: str, value: str) -> None:
+def run_application(node: Moldau, transactional_id: str, value: str) -> None:
     producer = Producer({"bootstrap.servers": node.bootstrap, "transactional.id": transactional_id, "log_level": 0})
     producer.init_transactions(WAIT)
     producer.begin_transaction()
@@ -63,37 +64,63 @@ def applications_restart_after_a_snapshot(sites: TieredSites) -> None:
     equal("refuses a transaction's marker" in node.log(), False, "whether a marker was refused")
 
 
-def lost_abort_is_not_committed(sites: TieredSites) -> None:
-    """The snapshot of the partition's only replica is older than that of the coordinator."""
-    cluster = sites.new_cluster(2, 1, {"transaction.state.log.num.partitions": "1", "min.insync.replicas": "1",
-                                       "transaction.state.log.replication.factor": "1",
-                                       "transaction.state.log.min.isr": "1"})
+def lost_abort_is_not_committed(is_unclean: bool, sites: TieredSites) -> None:
+    """Broker 2 misses the abort of a record and an offset. It then is elected, or returns to a snapshot."""
+    cluster = sites.new_cluster(3, 1, {"transaction.state.log.num.partitions": "1", "min.insync.replicas": "1",
+                                       "transaction.state.log.min.isr": "1", "offsets.topic.num.partitions": "1"})
     cluster.start()
-    commands = sites.commands(cluster.bootstrap)
-    commands.run("topic", "create", "events", "-r", "1")
-    producer = Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "job", "log_level": 0})
-    producer.init_transactions(WAIT)
-    for topic, broker in ("__transaction_state", "1"), ("events", "2"):
-        commands.run("partition", "move", topic, "0", "--to", broker, "--yes")
-    producer.begin_transaction()
-    producer.produce("events", "aborted", partition=0)
-    equal(producer.flush(WAIT), 0, "the unsent records")
+    commands = sites.commands(cluster.broker(1).bootstrap)
+    commands.run("topic", "create", "events", "input")
+    commands.run("produce", "input", lines="unread\n")
+    commands.run("group", "seek", "job", "--topic", "input", "--to", "0", "--execute")
+    client = {"bootstrap.servers": cluster.bootstrap, "log_level": 0}
+    group = Consumer({**client, "group.id": "job"}).consumer_group_metadata()
+
+    def new_producer() -> Producer:
+        made = Producer({**client, "transactional.id": "job", "transaction.timeout.ms": 600_000})
+        made.init_transactions(WAIT)
+        return made
+
+    def write(value: str, consumed: str) -> None:
+        producer.begin_transaction()
+        producer.produce("events", value, partition=0)
+        producer.send_offsets_to_transaction([TopicPartition(consumed, 0, 1)], group, WAIT)
+        equal(producer.flush(WAIT), 0, "the unsent records")
+
+    producer, topics = new_producer(), ["__consumer_offsets", "events"]
+    for topic in "__transaction_state", "input", *topics:
+        brokers = "1" if topic not in topics else "3,2" if is_unclean else "2"
+        commands.run("partition", "move", topic, "0", "--to", brokers, "--yes")
+    write("aborted", "input")
     replica, snapshot = cluster.broker(2), sites.new_folder()
-    replica.kill()
-    subprocess.run(["cp", "-aT", replica.data, snapshot], check=True)
-    replica.start()
+    if is_unclean:
+        replica.stop()
+    else:
+        replica.pause()
+        subprocess.run(["cp", "-aT", replica.data, snapshot], check=True)
+        replica.resume()
     producer.abort_transaction(WAIT)
-    run_application(replica, "job", "lost")
-    until("the commit is complete", WAIT, lambda: "CompleteCommit" in commands.run("txn", "describe", "job"))
-    lose(replica)
-    subprocess.run(["cp", "-aT", snapshot, replica.data], check=True)
+    until("the abort is complete", WAIT, lambda: "CompleteAbort" in commands.run("txn", "describe", "job"))
+    if is_unclean:
+        for topic in topics:
+            commands.run("config", "set", "topic", topic, "unclean.leader.election.enable=true")
+        lose(cluster.broker(3))
+    else:
+        lose(replica)
+        subprocess.run(["cp", "-aT", snapshot, replica.data], check=True)
+        producer = new_producer()
     replica.start()
-    run_application(replica, "job", "new")
+    write("new", "events")
+    producer.commit_transaction(WAIT)
     until_equal("the committed records", WAIT, lambda: consume(commands, "events"), "new\n")
-    equal([(loss["kind"], loss["end_offset"]) for loss in reported(commands)], [("aborted", 1)], "the losses")
+    equal(output(commands, "consume", "input", "-g", "job", "-e"), "unread\n", "what the group reads")
+    until_equal("the losses", WAIT,
+                lambda: sorted(loss["topic"] for loss in reported(commands, kind="aborted")), topics)
 
 
 def run_transactions(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "transactions: restarted applications work after a return to a volume snapshot",
               applications_restart_after_a_snapshot, long=True)
-    sites.run(suite, "transactions: a lost abort is not committed later", lost_abort_is_not_committed, long=True)
+    for is_unclean, cause in (False, "a snapshot"), (True, "an unclean leader"):
+        sites.run(suite, f"transactions: an abort that {cause} lacks is not committed later",
+                  functools.partial(lost_abort_is_not_committed, is_unclean), long=True)

@@ -6,8 +6,7 @@
 
 #include "broker/api/records/produce.h"
 #include "broker/coordination/txn_coordinators.h"
-#include "broker/membership/loss_reports.h"
-#include "common/record/control.h"
+#include "broker/coordination/txn_markers.h"
 
 namespace broker::api {
 
@@ -34,40 +33,6 @@ ErrorCode told(ErrorCode error, std::int16_t version) {
     return ErrorCode::kNotEnoughReplicas;
   }
   return error;
-}
-
-// The coordinator has ended every transaction of the producer's earlier epochs. One that is still
-// open here has lost its marker, and must not end with the new one. Returns whether there was one.
-bool abort_hanging_transaction(Node& node, Partition& partition, const txn::Producer& producer) {
-  std::optional<ProducerEntry> open;
-  partition.try_log([&](const Log& log) {
-    const ProducerEntry* entry = log.producers().find(producer.id);
-    if (entry != nullptr && entry->current_txn_first_offset &&
-        entry->producer_epoch < producer.epoch)
-      open = *entry;
-    return true;
-  });
-  // A follower may simply not have fetched the marker yet.
-  if (!open || partition.is_mirror() ||
-      !partition.txns.has_open_transaction(producer.id, open->producer_epoch))
-    return false;
-  const bool is_recorded = node.loss_reports->record(
-      {.kind = meta::LossKind::kAborted,
-       .topic = partition.topic(),
-       .topic_id = partition.topic_id(),
-       .partition = partition.index(),
-       .start = *open->current_txn_first_offset,
-       .end = open->last_data_offset() + 1,
-       .message =
-           "A transaction among these records has no marker, as after an unclean election or a "
-           "return to snapshots. Its outcome is unknown, so it is aborted."});
-  if (!is_recorded) return true;
-  base::Bytes marker = record::build_end_txn_marker(
-      {.commit = false, .coordinator_epoch = std::max(open->coordinator_epoch, 0)}, producer.id,
-      open->producer_epoch, node.clock.wall_ms());
-  BatchAppend append{.batch = marker};
-  partition.append(append, node.clock.wall_ms(), AppendOrigin::kCoordinator);
-  return true;
 }
 
 }  // namespace
@@ -220,7 +185,8 @@ void ProduceOperation::take_verdict(Item& item, ErrorCode error) {
       !item.partition->txns.has_open_transaction(producer.id, producer.epoch)) {
     error = ErrorCode::kConcurrentTransactions;  // markers keep coming: the client may try again
   }
-  if (error == ErrorCode::kNone && abort_hanging_transaction(node_, *item.partition, producer))
+  if (error == ErrorCode::kNone &&
+      abort_hanging_transaction(node_, item.partition, producer, reactor_.executor))
     error = ErrorCode::kConcurrentTransactions;
   if (error != ErrorCode::kNone) {
     refuse(item, told(error, reply_.version()),

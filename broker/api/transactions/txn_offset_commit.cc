@@ -5,6 +5,7 @@
 
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/transactions/txn_handlers.h"
+#include "broker/coordination/txn_markers.h"
 #include "broker/partition/partition.h"
 #include "common/wire/msg/txn_offset_commit_request.h"
 #include "common/wire/msg/txn_offset_commit_response.h"
@@ -111,6 +112,10 @@ void verify(Reactor& reactor, std::shared_ptr<Asked> asked, std::shared_ptr<Part
                         const auto producer = asked->commit.producer->id;
                         const std::optional<TxnGuard>& guard = asked->commit.guard;
                         ErrorCode error = errors.at(0);
+                        if (error == ErrorCode::kNone &&
+                            abort_hanging_transaction(asked->node, partition, asked->ask.producer,
+                                                      reactor.executor))
+                          error = ErrorCode::kCoordinatorLoadInProgress;
                         if (error == ErrorCode::kNone) {
                           if (partition->txns.is_verified(producer, *guard))
                             return commit(asked, partition);

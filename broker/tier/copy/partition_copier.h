@@ -177,7 +177,7 @@ class PartitionCopier {
   using Exported = io::IoResult<std::optional<SegmentExport>>;
   io::Task<Exported> export_range(OffsetRange range);
   // Waits for the quota. It returns null if the log does not have the range in closed segments.
-  io::Task<CopyResult<std::shared_ptr<const SegmentExport>>> export_for_upload(OffsetRange range);
+  io::Task<CopyResult<std::shared_ptr<const SegmentExport>>> export_for_upload(OffsetRange offsets);
   io::Task<CopyResult<>> upload();
 
   // partition_copier_steps.cc acts.

@@ -17,8 +17,7 @@ constexpr const char* kSegmentsAreMissing =
 constexpr const char* kIndexesAreMissing =
     "Objects of these segments are missing or cut short. Some lack only their indexes, which this "
     "leader cannot rebuild. Their .log objects still have the records, which the prefix's owner "
-    "deletes "
-    "if it gives them up. Try `moldau topic restore` first.";
+    "deletes if it gives them up. Try `moldau topic restore` first.";
 
 }  // namespace
 

@@ -102,10 +102,9 @@ void PartitionLosses::record_unclean_election(base::LeaderEpoch epoch, base::Off
   const Loss loss =
       loss_of(LossKind::kUnclean, {from, Loss::kUnknownEnd},
               "In leader epoch " + std::to_string(epoch.value()) +
-                  ", no replica was known to have all records. Any that the new "
-                  "leader lacked and that were "
-                  "not uploaded are lost, and new records take their offsets. Move back the groups "
-                  "that had read beyond this offset.");
+                  ", no replica was known to have all records. Any that the new leader lacked and "
+                  "that were not uploaded are lost, and new records take their offsets. Move back "
+                  "the groups that had read beyond this offset.");
   const auto is_same = [&](const Loss& known) { return known.has_cause_of(loss); };
   if (std::ranges::none_of(host_.losses_of(topic_id_, partition_), is_same))
     host_.record_loss(loss);

@@ -30,7 +30,7 @@ moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share 
 moldau_library(sim_tier
   SOURCES tier/batch_ledger.cc tier/bucket_watch.cc tier/one_bucket_fault.cc tier/roaming_reader.cc
     tier/tiered_cluster.cc tier/tiered_failback.cc tier/tiered_gaps.cc
-    tier/tiered_operations.cc tier/tiered_workload.cc
+    tier/tiered_operations.cc tier/tiered_unclean.cc tier/tiered_workload.cc
   DEPS sim_cluster sim_share)
 moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc DEPS sim_cluster)
 

@@ -22,6 +22,11 @@ class TxnWriter : public Keeper {
   // It stops between two transactions, once it has both committed and aborted one.
   void finish() { is_finishing_ = true; }
   bool is_done() const { return is_done_; }
+  // After it is done, it commits and aborts at least one more each.
+  void resume() {
+    has_committed_ = has_aborted_ = false;
+    begin();
+  }
 
   bool deletes_records = true;
 

@@ -29,4 +29,7 @@ void run_tiered_failback(World& world);
 // committed records.
 void run_tiered_gaps(World& world);
 
+// A replica that has stopped within a transaction is elected uncleanly, and the producer goes on.
+void run_tiered_unclean(World& world);
+
 }  // namespace sim
