@@ -236,11 +236,20 @@ void Copier::consider(const PartitionId& id, Led& led) {
   const PartitionCopier::Step step = led.copier->next_step();
   if (step == PartitionCopier::Step::kNone || led.runs_in) return;
   const Queue queue = queue_of(*led.copier, step);
-  if (std::exchange(led.waits_in, queue) != queue) queues_[queue].push_back(id);
+  if (std::exchange(led.waits_in, queue) == queue) return;
+  // Otherwise no partition would open until all are loaded, and a restore would take them for
+  // stuck.
+  const bool opens_partition = step == PartitionCopier::Step::kContinue;
+  queues_[queue].insert(opens_partition ? queues_[queue].begin() : queues_[queue].end(), id);
 }
 
 bool Copier::has_room(Queue queue) const {
   if (queue == kUploads) return std::cmp_less(running_[kUploads], limits_.copier_threads);
+  // Clients are kept out of a restored cluster until every manifest is loaded.
+  if (node_.restoring && (!queues_[kWanted].empty() || !queues_[kLoads].empty())) {
+    return (queue == kWanted || queue == kLoads) &&
+           running_[kWanted] + running_[kLoads] < 2 * kManifestStepsMax;
+  }
   if (queue == kAudits) return running_[kAudits] < kAuditsMax;
   if (queue == kMerges) return running_[kMerges] == 0;
   if (queue == kWanted) return running_[kWanted] < kManifestStepsMax;

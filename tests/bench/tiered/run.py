@@ -288,6 +288,7 @@ def measure_restore(bench: Bench) -> Figures:
     node = bench.restore("restore/")
     await_first_read(node, partitions - 1)
     seconds = time.monotonic() - began
+    check("no usable manifest" not in node.log(), "the restore of a complete bucket has reported gaps")
     discard(node)
     return {"restored partitions": partitions, RESTORE: seconds}
 
