@@ -4,4 +4,4 @@ moldau_library(meta
     footprint/holders.cc
   DEPS auth base proto)
 moldau_test(meta_test SOURCES apply_broker_test.cc apply_test.cc snapshot_test.cc persistent_test.cc
-  access_changes_test.cc tier/bucket_test.cc link_records_test.cc reportable_text_test.cc topic_name_test.cc DEPS config meta)
+  access_changes_test.cc tier/bucket_test.cc tier/loss_test.cc link_records_test.cc reportable_text_test.cc topic_name_test.cc DEPS config meta)

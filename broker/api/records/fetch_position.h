@@ -1,8 +1,8 @@
 // Turns what a Fetch request says of one partition's position into the request for that partition.
 #pragma once
 
-#include <algorithm>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "broker/fetch/fetch_session.h"
@@ -34,17 +34,8 @@ inline ReadRequest read_request_of(const FetchTarget& target,
 // at the start, because auto.offset.reset could make it skip the records after them.
 inline bool is_in_leading_gap(std::vector<const meta::Loss*> losses, base::Offset from,
                               base::Offset log_start) {
-  if (from >= log_start) return false;
-  std::ranges::sort(losses, {}, &meta::Loss::start);
-  for (const meta::Loss* loss : losses) {
-    const bool is_gone = loss->kind == meta::LossKind::kDropped ||
-                         loss->kind == meta::LossKind::kSkipped ||
-                         loss->kind == meta::LossKind::kNotRestored ||
-                         (loss->kind == meta::LossKind::kGap && loss->is_acknowledged);
-    if (is_gone && loss->start <= from && loss->end != meta::Loss::kUnknownEnd)
-      from = std::max(from, loss->end);
-  }
-  return from >= log_start;
+  return from < log_start &&
+         meta::given_up_end(std::move(losses), from, /*counts_not_restored=*/true) >= log_start;
 }
 
 }  // namespace broker

@@ -18,16 +18,10 @@ PartitionLosses::PartitionLosses(LossHost& host, std::string topic, const base::
     : host_(host), topic_(std::move(topic)), topic_id_(topic_id), partition_(partition) {}
 
 base::Offset PartitionLosses::given_up_end(base::Offset from) const {
-  std::vector<Loss> losses = host_.losses_of(topic_id_, partition_);
-  std::ranges::sort(losses, {}, &Loss::start);
-  for (const Loss& loss : losses) {
-    // A gap without an end was at the end of the log, whose offsets have been used again.
-    const bool is_given_up = loss.kind == LossKind::kDropped || loss.kind == LossKind::kSkipped ||
-                             (loss.kind == LossKind::kGap && loss.is_acknowledged);
-    if (is_given_up && loss.start <= from && loss.end != Loss::kUnknownEnd)
-      from = std::max(from, loss.end);
-  }
-  return from;
+  const std::vector<Loss> losses = host_.losses_of(topic_id_, partition_);
+  std::vector<const Loss*> all(losses.size());
+  std::ranges::transform(losses, all.begin(), [](const Loss& loss) { return &loss; });
+  return meta::given_up_end(std::move(all), from, /*counts_not_restored=*/false);
 }
 
 std::optional<base::Offset> PartitionLosses::end_of_gaps(base::Offset from) const {

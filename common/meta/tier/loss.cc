@@ -1,6 +1,7 @@
 // Applies LossRecord, writes it to snapshots, and finds the losses of a partition.
 #include "common/meta/tier/loss.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -69,6 +70,20 @@ const Loss* find_loss(const Image& image, const Loss& loss) {
     if (known->covers(loss)) return known.get();
   }
   return nullptr;
+}
+
+base::Offset given_up_end(std::vector<const Loss*> losses, base::Offset from,
+                          bool counts_not_restored) {
+  std::ranges::sort(losses, {}, &Loss::start);
+  for (const Loss* loss : losses) {
+    const bool is_given_up = loss->kind == LossKind::kDropped || loss->kind == LossKind::kSkipped ||
+                             (loss->kind == LossKind::kNotRestored && counts_not_restored) ||
+                             (loss->kind == LossKind::kGap && loss->is_acknowledged);
+    // A loss without an end was at the end of the log, whose offsets have been used again.
+    if (is_given_up && loss->start <= from && loss->end != Loss::kUnknownEnd)
+      from = std::max(from, loss->end);
+  }
+  return from;
 }
 
 proto::LossRecord record_of(const Loss& loss) {

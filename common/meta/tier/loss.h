@@ -74,6 +74,9 @@ std::vector<const Loss*> losses_of(const Image& image, const base::Uuid& topic_i
                                    std::int32_t partition);
 // Returns the recorded loss that covers `loss`, or null.
 const Loss* find_loss(const Image& image, const Loss& loss);
+// Returns the end of the given-up records that follow `from` without a break.
+base::Offset given_up_end(std::vector<const Loss*> losses, base::Offset from,
+                          bool counts_not_restored);
 
 proto::LossRecord record_of(const Loss& loss);
 Loss loss_of(const proto::LossRecord& record);
