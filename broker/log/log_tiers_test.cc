@@ -44,12 +44,13 @@ class TieredLogTest : public LogTest {
     if (auto renamed = removal.rename_all(disk); !renamed) return renamed;
     return removal.remove_all(disk);
   }
-  io::IoResult<SegmentExport> exported(std::int64_t from, std::int64_t bound = 9) {
+  io::IoResult<SegmentExport> exported(std::int64_t from, std::int64_t bound = 9,
+                                       std::int64_t until = INT64_MAX) {
     SegmentExporter exporter;
     if (!log->prepare_export(Offset(from), Offset(bound), exporter).value()) {
       return io::io_failure(ENOENT, "there is nothing to export");
     }
-    return std::move(exporter).run();
+    return std::move(exporter).run(Offset(until));
   }
   void crash_and_open(std::int64_t recovery_point) {
     log.reset();
@@ -104,6 +105,16 @@ TEST_F(TieredLogTest, ExportsARangeWithItsIndexesAndHistory) {
 
   EXPECT_EQ(exported(2, 3).error().code, ENOENT) << "the segment ends above the bound";
   EXPECT_EQ(exported(8).error().code, ENOENT) << "the segment is active";
+}
+
+// Goal: an export that only fills a gap ends with it, and claims no producer state for that offset.
+TEST_F(TieredLogTest, ShortensAnExport) {
+  const SegmentExport half = exported(2, 9, 3).value();
+  EXPECT_EQ(std::pair(half.start, half.end), std::pair(Offset(2), Offset(3)));
+  EXPECT_EQ(offsets_of({.bytes = half.bytes}), (std::vector<std::int64_t>{2}));
+  EXPECT_TRUE(half.producers.empty());
+  EXPECT_TRUE(half.aborted.empty()) << "the transaction begins at offset 3";
+  EXPECT_FALSE(exported(2, 9, 4).value().producers.empty());
 }
 
 // Goal: damage never reaches the bucket. Method: flip a bit of an offset, a length and a value.
