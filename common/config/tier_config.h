@@ -71,6 +71,7 @@ struct TierConfig {
   std::optional<RestorePoint> restore;
   std::int32_t restore_brokers = 0;
   bool restore_force = false;
+  bool restore_incomplete = false;
   bool restore_read_only = false;
   bool restore_rewind = true;
   std::int64_t take_over_generation = 0;

@@ -15,7 +15,7 @@ from harness.minio import Minio, TieredSites
 from harness.node import Moldau
 from harness.suite import Suite
 from harness.wait import until, until_equal
-from tiered.backups import TIERED, await_backup, await_bucket, consume, lines, lose, new_node, output
+from tiered.backups import TIERED, await_backup, await_bucket, consume, lines, lose, new_node, output, reported
 from tiered.prefixes import copy_prefix, fill, keys_of, problems
 from tiered.raw_topic import EARLIEST_LOCAL, LATEST, NOT_READY, RawTopic, RawTransactions
 from tiered.test_restore import expect_refusal
@@ -300,7 +300,7 @@ def most_folders_are_missing(sites: TieredSites) -> None:
     minio, copy = sites.start_minio(), sites.start_minio()
     node, commands = start(sites, minio)
     commands.run("topic", "create", "orders", "-p", "1001", *TIERED)
-    producer = Producer({"bootstrap.servers": node.bootstrap})
+    producer = Producer({"bootstrap.servers": node.bootstrap, "log_level": 0})
     for partition in range(1001):
         producer.produce("orders", b"x", partition=partition)
     equal(producer.flush(link.TIMEOUT), 0, "the unsent records")
@@ -308,7 +308,12 @@ def most_folders_are_missing(sites: TieredSites) -> None:
     await_bucket([node])
     lose(node)
     copy_prefix(minio, copy, lambda key: key.startswith("prod/orders-"))
-    expect_refusal(new_node(sites, copy, "--restore"), "lacks the manifests of 1001 partitions")
+    node = new_node(sites, copy, "--restore", "--restore-force")
+    expect_refusal(node, "lacks the manifests of 1001 partitions")
+    node.settings["moldau.s3.restore.incomplete"] = "true"
+    node.start()
+    losses = reported(sites.commands(node.bootstrap), topic="orders")
+    equal(len({loss["partition"] for loss in losses}), 1001, "the number of partitions with a loss")
 
 
 def run_gaps(suite: Suite, sites: TieredSites) -> None:

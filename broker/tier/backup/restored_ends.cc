@@ -16,7 +16,7 @@ namespace broker::tier {
 namespace {
 
 constexpr std::size_t kFoldersListedAtOnce = 32;
-// The metadata has room for so many gaps beside the report. A restore with more needs force.
+// The metadata has room for so many gaps beside the report.
 constexpr std::size_t kHeldPartitionsMax = 1000;
 // Only the claims of leaders that wrote nothing come before the newest manifest.
 constexpr std::size_t kNamesBeforeManifestMax = 100;
@@ -85,12 +85,12 @@ io::Task<Try<void>> RestoredEnds::hold_incomplete_folders(meta::Bucket bucket) {
                         " partitions cannot be read.");
   }
   if (incomplete_folders_.size() > kHeldPartitionsMax) {
-    if (!calls_.config().restore_force) {
+    if (!calls_.config().restore_incomplete) {
       co_return give_up(
           "The bucket lacks the manifests of " + std::to_string(incomplete_folders_.size()) +
           " partitions, such as " + incomplete_folders_.front().subject() +
           ". Complete the copy, or run `moldau bucket verify --rebuild`. In a restore with "
-          "moldau.s3.restore.force=true, all but " +
+          "moldau.s3.restore.incomplete=true, all but " +
           std::to_string(kHeldPartitionsMax) + " of them go on without the missing records.");
     }
     incomplete_folders_.resize(kHeldPartitionsMax);

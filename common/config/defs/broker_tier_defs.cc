@@ -207,6 +207,14 @@ constexpr Def kBrokerTierDefs[] = {
      .store = to<&TierConfig::restore_force>,
      .documentation = "Whether a restore takes the prefix over although the cluster that owns it "
                       "is still running."},
+    {.name = "moldau.s3.restore.incomplete",
+     .type = Type::kBoolean,
+     .default_value = "false",
+     .level = 11,
+     .store = to<&TierConfig::restore_incomplete>,
+     .documentation =
+         "Whether a restore goes on although the bucket lacks the manifests of more "
+         "than 1,000 partitions. All but 1,000 of them then give up the missing records."},
     {.name = "moldau.s3.restore.read.only",
      .type = Type::kBoolean,
      .default_value = "false",
