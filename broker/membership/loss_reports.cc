@@ -16,6 +16,11 @@ namespace {
 constexpr int kLossesPerRequest = 500;
 constexpr std::chrono::seconds kLossReportTimeout{10};
 
+void log_loss(base::Diag& diag, const meta::Loss& loss) {
+  diag.error("loss", loss.message,
+             {{"kind", std::string(meta::name_of(loss.kind))}, {"of", loss.subject()}});
+}
+
 }  // namespace
 
 bool LossReports::record(meta::Loss loss) {
@@ -30,8 +35,7 @@ bool LossReports::record(meta::Loss loss) {
   const auto earlier =
       std::ranges::find_if(waiting_, [&](const auto& each) { return each.continues_with(loss); });
   if (earlier == waiting_.end() && waiting_.size() >= meta::kLossesMax) return false;
-  services_.diag.error("loss", loss.message,
-                       {{"kind", std::string(meta::name_of(loss.kind))}, {"of", loss.subject()}});
+  log_loss(services_.diag, loss);
   if (loss.time_ms == 0) loss.time_ms = services_.clock.wall_ms();
   if (earlier != waiting_.end()) {
     earlier->end = loss.end;
@@ -47,6 +51,21 @@ bool LossReports::is_acknowledged(const meta::Loss& loss) {
   const meta::ImagePtr image = services_.image();
   const meta::Loss* known = meta::find_loss(*image, loss);
   return known != nullptr && known->is_acknowledged;
+}
+
+bool LossReports::record_as_leader(meta::Loss loss) {
+  const meta::ImagePtr image = services_.image();
+  if (image->level() < base::kLossLevel || meta::find_loss(*image, loss) != nullptr)
+    return record(std::move(loss));
+  const base::Lock lock(mutex_);
+  if (as_leader_.size() >= kLossesPerRequest ||
+      std::ranges::any_of(as_leader_, [&](const auto& each) { return each.covers(loss); }))
+    return false;
+  log_loss(services_.diag, loss);
+  loss.time_ms = services_.clock.wall_ms();
+  as_leader_.push_back(std::move(loss));
+  send_soon();
+  return false;
 }
 
 void LossReports::close_gaps(const base::Uuid& topic_id, std::int32_t partition,
@@ -100,11 +119,17 @@ io::Task<void> LossReports::send() {
       const base::Lock lock(mutex_);
       std::erase_if(waiting_, [&](const auto& loss) { return find_loss(*image, loss) != nullptr; });
       std::erase_if(closed_, [&](std::int64_t id) { return image->losses().find(id) == nullptr; });
-      is_sending_ = !waiting_.empty() || !closed_.empty();
+      std::erase_if(as_leader_, [&](const meta::Loss& loss) {
+        const meta::Partition* partition = image->partition(loss.topic, loss.partition);
+        return partition == nullptr || partition->leader != services_.self ||
+               find_loss(*image, loss) != nullptr;
+      });
+      is_sending_ = !waiting_.empty() || !as_leader_.empty() || !closed_.empty();
       if (!is_sending_) co_return;
       for (const meta::Loss& loss : waiting_) {
         if (request.losses_size() < kLossesPerRequest) *request.add_losses() = record_of(loss);
       }
+      for (const meta::Loss& loss : as_leader_) *request.add_losses_as_leader() = record_of(loss);
       request.mutable_closed_gaps()->Add(closed_.begin(), closed_.end());
     }
     if (image->level() >= base::kLossLevel) {

@@ -38,6 +38,8 @@ class LossReports {
   bool record(meta::Loss loss);
   // Does the same, and returns whether somebody has acknowledged the loss.
   bool is_acknowledged(const meta::Loss& loss);
+  // Works like record(), but drops the loss if another broker turns out to lead the partition.
+  bool record_as_leader(meta::Loss loss);
   // Withdraws the partition's gaps that `is_closed` selects, even if they are acknowledged.
   void close_gaps(const base::Uuid& topic_id, std::int32_t partition,
                   const std::function<bool(const meta::Loss&)>& is_closed);
@@ -56,6 +58,7 @@ class LossReports {
   const Services services_;
   mutable base::Mutex mutex_;
   std::vector<meta::Loss> waiting_ MOLDAU_GUARDED_BY(mutex_);
+  std::vector<meta::Loss> as_leader_ MOLDAU_GUARDED_BY(mutex_);
   std::set<std::int64_t> closed_ MOLDAU_GUARDED_BY(mutex_);
   bool is_sending_ MOLDAU_GUARDED_BY(mutex_) = false;
   io::TaskScope scope_;

@@ -20,6 +20,7 @@ class ReportedLosses : public testing::Test {
                     [this](const std::string& bytes, io::RpcReply reply) {
                       proto::ReportLossesRequest request;
                       EXPECT_TRUE(request.ParseFromString(bytes));
+                      ++request_count;
                       proto::RecordBatch batch;
                       for (const auto& each : request.losses())
                         *batch.add_records()->mutable_loss() = each;
@@ -52,6 +53,7 @@ class ReportedLosses : public testing::Test {
   ControllerClient client{executor, *channel};
   meta::ImagePtr image = std::make_shared<const meta::Image>();
   bool is_storing = true;
+  int request_count = 0;
   const meta::Loss loss{
       .kind = meta::LossKind::kDropped, .partition = 0, .message = "not \xff UTF-8"};
   LossReports reports{{executor, clock, diag, client, base::BrokerId(1),
@@ -70,6 +72,15 @@ TEST_F(ReportedLosses, ALossCountsOnlyOnceTheMetadataHasIt) {
   run();
   EXPECT_TRUE(reports.record(loss));
   EXPECT_TRUE(reports.unrecorded().empty());
+}
+
+// Goal: a broker that does not lead the partition may give up nothing, and stops sending.
+TEST_F(ReportedLosses, AReplacedLeaderDropsItsLoss) {
+  finalize();
+  EXPECT_FALSE(reports.record_as_leader(loss));
+  run();
+  EXPECT_EQ(request_count, 0);
+  EXPECT_FALSE(reports.record_as_leader(loss));
 }
 
 // Goal: an upgrade that is not finalized blocks nothing, and its losses are recorded afterwards.

@@ -86,6 +86,11 @@ Decision<proto::AlterLossesReply> report_losses(const proto::ReportLossesRequest
   LossChanges changes(image, out.records);
   for (const std::int64_t id : request.closed_gaps()) changes.close_gap(id);
   for (const proto::LossRecord& loss : request.losses()) changes.add(meta::loss_of(loss));
+  for (const proto::LossRecord& record : request.losses_as_leader()) {
+    const meta::Partition* partition = image.partition(record.topic(), record.partition());
+    if (partition != nullptr && partition->leader.value() == request.broker_id())
+      changes.add(meta::loss_of(record));
+  }
   return out;
 }
 

@@ -57,6 +57,20 @@ TEST_F(Losses, ALossGrowsUntilItIsAcknowledged) {
   EXPECT_EQ(open_count(), 1);
 }
 
+// Goal: a leader that has been replaced merely lacks records, and raises no alarm.
+TEST_F(Losses, OnlyTheLeaderReportsWhatItsLogLacks) {
+  boot(2);
+  create_on("t", {{1, 2}, {2, 1}});
+  proto::ReportLossesRequest request;
+  request.set_broker_id(2);
+  request.set_broker_epoch(epoch_of(2));
+  for (const int index : {0, 1, 2})
+    *request.add_losses_as_leader() = record_of(meta::Loss{.topic = "t", .partition = index});
+  EXPECT_EQ(take(report_losses(request, *image)), ErrorCode::kNone);
+  ASSERT_EQ(open_count(), 1);
+  EXPECT_EQ(list_losses(*image).reply.losses(0).partition(), 1);
+}
+
 // Goal: a gap is given up only on request, and never through the ID of one that has closed.
 TEST_F(Losses, AGapNeedsToBeGivenUpExplicitly) {
   report(LossKind::kCut, 0, 10);
