@@ -30,9 +30,9 @@ ErrorCode as_seen_by_writers(ErrorCode error) {
   }
 }
 
-std::vector<ErrorCode> verdicts(const txn::PartitionsAnswer& answer, std::size_t count) {
+std::vector<txn::PartitionResult> verdicts(const txn::PartitionsAnswer& answer, std::size_t count) {
   if (answer.error == ErrorCode::kNone) return answer.partitions;
-  return std::vector<ErrorCode>(count, as_seen_by_writers(answer.error));
+  return std::vector(count, txn::PartitionResult{as_seen_by_writers(answer.error)});
 }
 
 }  // namespace
@@ -46,7 +46,8 @@ TxnCoordinators::TxnCoordinators(Node& node)
               .partitions = node.config.transaction_log_num_partitions,
               .replication_factor = node.config.transaction_log_replication_factor,
               .segment_bytes = node.config.transaction_log_segment_bytes,
-              .min_isr = node.config.transaction_log_min_isr},
+              .min_isr = node.config.transaction_log_min_isr,
+              .is_synced = true},
           [this](std::uint32_t index, std::shared_ptr<Partition> partition,
                  base::LeaderEpoch leader_epoch) {
             return std::make_shared<TxnShard>(node_, node_.reactor_for(index), std::move(partition),
@@ -95,7 +96,7 @@ void TxnCoordinators::verify(Reactor& reactor, txn::AddPartitions request, Verif
       topic == nullptr ? CoordinatorPlace{.error = ErrorCode::kInvalidProducerIdMapping}
                        : shards_->place_of(request.id, *topic, *image);
   if (place.error != ErrorCode::kNone) {
-    return done(std::vector<ErrorCode>(count, as_seen_by_writers(place.error)));
+    return done(verdicts({.error = place.error}, count));
   }
   if (place.broker != node_.broker_id) {
     return verify_remote(reactor, place.broker, request, std::move(done));
@@ -124,22 +125,23 @@ void TxnCoordinators::verify_remote(Reactor& reactor, base::BrokerId coordinator
       reactor, coordinator, std::move(asked),
       [partitions = request.partitions, done = std::move(done)](
           wire::AddPartitionsToTxnResponse* response, const io::IoError&) mutable {
-        std::vector<ErrorCode> errors(partitions.size(), ErrorCode::kNotEnoughReplicas);
-        if (response == nullptr) return done(std::move(errors));
+        auto results = verdicts({.error = ErrorCode::kNotEnoughReplicas}, partitions.size());
+        if (response == nullptr) return done(std::move(results));
         if (response->error_code != ErrorCode::kNone) {
-          errors.assign(partitions.size(), as_seen_by_writers(response->error_code));
+          results = verdicts({.error = response->error_code}, partitions.size());
         } else if (!response->results_by_transaction.empty()) {
           for (const auto& topic : response->results_by_transaction.front().topic_results) {
             for (const auto& each : topic.results_by_partition) {
               for (std::size_t i = 0; i < partitions.size(); ++i) {
                 const auto& at = partitions[i];
                 if (at.topic != topic.name || at.partition != each.partition_index) continue;
-                errors[i] = as_seen_by_writers(each.partition_error_code);
+                results[i] = {as_seen_by_writers(each.partition_error_code),
+                              each.moldau_last_abort};
               }
             }
           }
         }
-        done(std::move(errors));
+        done(std::move(results));
       });
 }
 

@@ -62,10 +62,10 @@ class TxnCoordinators {
             std::move_only_function<void(CoordinatorPlace)> done);
 
   // On `reactor`. Asks the id's coordinator, wherever it is, whether partitions are in the
-  // transaction, or to add them (request.verify_only). One error for each partition; answers to
+  // transaction, or to add them (request.verify_only). One result for each partition; answers to
   // one reactor about one id come in the order asked. What a coordinator that cannot be asked
   // comes to: NOT_ENOUGH_REPLICAS, which every client retries.
-  using Verified = std::move_only_function<void(std::vector<wire::ErrorCode>)>;
+  using Verified = std::move_only_function<void(std::vector<txn::PartitionResult>)>;
   void verify(Reactor& reactor, txn::AddPartitions request, Verified done);
 
   // Any thread. How the topic of these coordinators is made.

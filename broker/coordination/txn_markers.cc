@@ -5,7 +5,6 @@
 
 #include "broker/coordination/group_coordinators.h"
 #include "broker/hosting/partition_table.h"
-#include "broker/hosting/undecided_loss.h"
 #include "broker/membership/loss_reports.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/broker_peers.h"
@@ -30,42 +29,9 @@ class MarkerWait final : public PartitionListener {
   std::move_only_function<void(ErrorCode)> done_;
 };
 
-}  // namespace
-
-bool abort_hanging_transaction(Node& node, const std::shared_ptr<Partition>& partition,
-                               const txn::Producer& producer, io::Executor& back) {
-  std::optional<ProducerEntry> open;
-  partition->try_log([&](const Log& log) {
-    const ProducerEntry* entry = log.producers().find(producer.id);
-    if (entry != nullptr && entry->current_txn_first_offset &&
-        entry->producer_epoch < producer.epoch)
-      open = *entry;
-    return true;
-  });
-  if (!open || partition->is_mirror() ||
-      !partition->txns.has_open_transaction(producer.id, open->producer_epoch))
-    return false;
-  // A leader that has been replaced merely lacks the real marker, and never commits this one.
-  auto report = [&node, loss = undecided_loss(*partition, *open->current_txn_first_offset,
-                                              open->last_data_offset() + 1)](ErrorCode error) {
-    if (error == ErrorCode::kNone) node.loss_reports->record(loss);
-  };
-  write_marker(node, {partition->topic(), partition->index()},
-               {.producer = {producer.id, open->producer_epoch},
-                .coordinator_epoch = std::max(open->coordinator_epoch, 0)},
-               back, std::move(report));
-  return true;
-}
-
-void write_marker(Node& node, const txn::TopicPartition& at, const TxnMarker& marker,
-                  io::Executor& back, std::move_only_function<void(ErrorCode)> done) {
-  const auto partition = node.partitions->find(at.topic, at.partition);
-  // From transaction version 2 on, a marker has the epoch after that of its records.
-  const base::ProducerEpoch written_in(
-      static_cast<std::int16_t>(std::max(marker.producer.epoch.value() - 1, 0)));
-  if (marker.commit && partition != nullptr &&
-      abort_hanging_transaction(node, partition, {marker.producer.id, written_in}, back))
-    return done(ErrorCode::kNotEnoughReplicas);
+void append_marker(Node& node, const txn::TopicPartition& at, Partition* partition,
+                   const TxnMarker& marker, io::Executor& back,
+                   std::move_only_function<void(ErrorCode)> done) {
   if (at.topic == kOffsetsTopic) {
     return node.groups->end_transaction(
         at.partition,
@@ -92,6 +58,54 @@ void write_marker(Node& node, const txn::TopicPartition& at, const TxnMarker& ma
   if (partition->await_committed(append.end_offset, back, wait, 0)) wait->done_(ErrorCode::kNone);
 }
 
+}  // namespace
+
+bool abort_hanging_transaction(Node& node, Partition& partition, const txn::Producer& producer,
+                               base::BytesView last_abort, io::Executor& back) {
+  const auto open = partition.txns.find_hanging(producer.id, producer.epoch, last_abort);
+  if (!open) return false;
+  // A restarted leader may still hand over to a replica that has the marker.
+  if (partition.bounds().awaits_comparison) return true;
+  const base::Offset first = *open->current_txn_first_offset;
+  const bool is_recorded = node.loss_reports->record_as_leader(
+      {.kind = meta::LossKind::kAborted,
+       .topic = partition.topic(),
+       .topic_id = partition.topic_id(),
+       .partition = partition.index(),
+       .start = first,
+       .end = std::max(first, open->last_data_offset()) + 1,
+       .message =
+           "A transaction among these records has lost its marker, as in an unclean election or a "
+           "return to snapshots. Its outcome is unknown, so it is aborted."});
+  if (!is_recorded && !MUTANT("txn-aborts-before-its-report")) return true;
+  append_marker(node, {partition.topic(), partition.index()}, &partition,
+                {.producer = {producer.id, open->producer_epoch},
+                 .coordinator_epoch = std::max(open->coordinator_epoch, 0)},
+                back, [](ErrorCode) {});
+  return true;
+}
+
+void write_marker(Node& node, const txn::TopicPartition& at, const TxnMarker& marker,
+                  io::Executor& back, std::move_only_function<void(txn::PartitionResult)> done) {
+  const auto partition = node.partitions->find(at.topic, at.partition);
+  // From transaction version 2 on, a marker has the epoch after that of its records. So has
+  // the abort that fences a producer.
+  const bool keeps_epoch = marker.transaction_version < 2;
+  txn::Producer writer = marker.producer;
+  if ((!keeps_epoch || !marker.commit) && writer.epoch.value() > 0)
+    writer.epoch = writer.epoch - std::int16_t{1};
+  if (partition != nullptr &&
+      abort_hanging_transaction(node, *partition, writer, last_abort_in(marker.last_aborts, at),
+                                back))
+    return done({ErrorCode::kNotEnoughReplicas});
+  const std::weak_ptr<Partition> aborted = keeps_epoch && !marker.commit ? partition : nullptr;
+  append_marker(node, at, partition.get(), marker, back,
+                [aborted, done = std::move(done)](ErrorCode error) mutable {
+                  const auto open = error == ErrorCode::kNone ? aborted.lock() : nullptr;
+                  done({error, open ? open->txns.committed_position() : base::Bytes()});
+                });
+}
+
 // ---- the sender
 
 MarkerSender::MarkerSender(Node& node, Reactor& reactor, std::int32_t coordinator_epoch, Done done)
@@ -106,7 +120,8 @@ TxnMarker MarkerSender::marker_of(const txn::MarkerOrder& order) const {
   return {.producer = order.producer,
           .commit = order.commit,
           .coordinator_epoch = coordinator_epoch_,
-          .transaction_version = order.transaction_version};
+          .transaction_version = order.transaction_version,
+          .last_aborts = order.last_aborts};
 }
 
 void MarkerSender::stop() {
@@ -164,7 +179,9 @@ void MarkerSender::send_missing(txn::OrderNumber number) {
   for (auto& [broker, partitions] : others) send_remote(broker, number, std::move(partitions));
   for (const auto& at : ours) {
     write_marker(node_, at, marker, reactor_.executor,
-                 [self, number, at](ErrorCode error) { self->on_result(number, at, error); });
+                 [self, number, at](txn::PartitionResult result) {
+                   self->on_result(number, at, std::move(result));
+                 });
   }
   finish_if_done(number);
 }
@@ -184,29 +201,29 @@ void MarkerSender::send_remote(base::BrokerId broker, txn::OrderNumber number,
       marker.topics.push_back({.name = at.topic, .partition_indexes = {}});
     }
     marker.topics.back().partition_indexes.push_back(at.partition);
+    if (auto position = last_abort_in(order.what.last_aborts, at); !position.empty())
+      marker.topics.back().moldau_last_aborts.push_back({at.partition, std::move(position)});
   }
   node_.peers->call<wire::WriteTxnMarkersResponse>(
       reactor_, broker, std::move(request),
       [self = shared_from_this(), number, partitions = std::move(partitions)](
           wire::WriteTxnMarkersResponse* response, const io::IoError&) {
-        std::map<txn::TopicPartition, ErrorCode> results;
+        std::map<txn::TopicPartition, txn::PartitionResult> results;
+        for (const auto& at : partitions) results[at].error = ErrorCode::kNetworkException;
         if (response != nullptr && !response->markers.empty()) {
           for (const auto& topic : response->markers.front().topics) {
             for (const auto& each : topic.partitions) {
-              results[{topic.name, each.partition_index}] = each.error_code;
+              results[{topic.name, each.partition_index}] = {each.error_code, each.moldau_position};
             }
           }
         }
-        for (const auto& at : partitions) {
-          const auto result = results.find(at);
-          self->on_result(number, at,
-                          result == results.end() ? ErrorCode::kNetworkException : result->second);
-        }
+        for (const auto& at : partitions) self->on_result(number, at, std::move(results[at]));
       });
 }
 
 void MarkerSender::on_result(txn::OrderNumber number, const txn::TopicPartition& at,
-                             ErrorCode error) {
+                             txn::PartitionResult result) {
+  const ErrorCode error = result.error;
   const auto found = orders_.find(number);
   if (stopped_ || found == orders_.end()) return;
   Order& order = found->second;
@@ -223,6 +240,7 @@ void MarkerSender::on_result(txn::OrderNumber number, const txn::TopicPartition&
   // a transaction without its end would hold up its readers for ever.
   if (error != ErrorCode::kNone && !MUTANT("txn-ignores-marker-errors")) return retry_later();
   order.missing.erase(at);
+  if (!result.last_abort.empty()) order.written[at] = std::move(result.last_abort);
   finish_if_done(number);
 }
 
@@ -230,9 +248,10 @@ void MarkerSender::finish_if_done(txn::OrderNumber number) {
   const auto found = orders_.find(number);
   if (found == orders_.end() || !found->second.missing.empty()) return;
   const std::string id = found->second.what.id;
+  txn::LastAborts written = std::move(found->second.written);
   orders_.erase(found);
   if (orders_.empty()) backoff_.reset();
-  done_(number, id);
+  done_(number, id, std::move(written));
 }
 
 void MarkerSender::retry_later() {

@@ -25,24 +25,26 @@ struct TxnMarker {
   bool commit = false;
   std::int32_t coordinator_epoch = 0;
   std::int16_t transaction_version = 0;
+  txn::LastAborts last_aborts;  // A commit must not include records from before them.
 };
 
 // Writes the marker into a partition of this broker. `done` on `back` (the caller's own executor),
 // once it is committed or with why not. In a partition of group offsets the group coordinator
-// writes it.
+// writes it. The result of an abort in version 1 of the protocol has its position.
 void write_marker(Node& node, const txn::TopicPartition& at, const TxnMarker& marker,
-                  io::Executor& back, std::move_only_function<void(wire::ErrorCode)> done);
+                  io::Executor& back, std::move_only_function<void(txn::PartitionResult)> done);
 
-// Call this once the coordinator has ended the producer's transactions of all earlier epochs. One
-// that is still open in the partition has lost its marker, and must not end with a later one.
-// Returns whether there is one. It is then being aborted, and the caller has its request repeated.
-bool abort_hanging_transaction(Node& node, const std::shared_ptr<Partition>& partition,
-                               const txn::Producer& producer, io::Executor& back);
+// Call this before the producer writes or gets a marker. Returns whether the caller's request must
+// be repeated, because PartitionTxns::find_hanging() finds a transaction. The first calls report
+// that transaction as a loss, and one aborts it once the metadata has the loss.
+bool abort_hanging_transaction(Node& node, Partition& partition, const txn::Producer& producer,
+                               base::BytesView last_abort, io::Executor& back);
 
 // Writes the markers of one shard's orders until all are there. Lives on the shard's reactor.
 class MarkerSender : public std::enable_shared_from_this<MarkerSender> {
  public:
-  using Done = std::function<void(txn::OrderNumber, const std::string& id)>;
+  using Done =
+      std::function<void(txn::OrderNumber, const std::string& id, txn::LastAborts written)>;
   MarkerSender(Node& node, Reactor& reactor, std::int32_t coordinator_epoch, Done done);
 
   void send(txn::MarkerOrder order);
@@ -55,11 +57,13 @@ class MarkerSender : public std::enable_shared_from_this<MarkerSender> {
     txn::MarkerOrder what;
     std::set<txn::TopicPartition> missing;
     std::set<txn::TopicPartition> under_way;
+    txn::LastAborts written;
   };
   void send_missing(txn::OrderNumber number);
   void send_remote(base::BrokerId broker, txn::OrderNumber number,
                    std::vector<txn::TopicPartition> partitions);
-  void on_result(txn::OrderNumber number, const txn::TopicPartition& at, wire::ErrorCode error);
+  void on_result(txn::OrderNumber number, const txn::TopicPartition& at,
+                 txn::PartitionResult result);
   void retry_later();
   void retry();
   void finish_if_done(txn::OrderNumber number);

@@ -23,6 +23,18 @@ constexpr milliseconds kCommitTimeout{15'000};
 // Each partition keeps this many idle IDs. For fifty partitions, that is a few megabytes.
 constexpr std::size_t kIdleIdsKept = 200;
 
+// Returns whether nothing was written since an unclean election. A log that is not synced has one
+// after every crash of its last replica, which usually loses nothing.
+bool may_lack_decisions(const meta::Image& image, Partition& partition) {
+  const meta::Partition* state = image.partition(partition.topic(), partition.index());
+  if (state == nullptr || partition.config()->durability != config::Durability::kFsync)
+    return false;
+  const auto is_older = [&](const Log& log) {
+    return log.epochs().epoch_at(log.end_offset() - 1) < state->unclean_leader_epoch;
+  };
+  return state->unclean_leader_epoch.value() > 0 && partition.try_log(is_older).value_or(false);
+}
+
 }  // namespace
 
 LoadResult TxnKind::replay(Core& core, const record::BatchView& batch) {
@@ -93,17 +105,20 @@ std::unique_ptr<txn::TxnCoordinator> TxnShard::make_core() {
 void TxnShard::begin(txn::Output& out) {
   sender_ = std::make_shared<MarkerSender>(
       node_, reactor_, leader_epoch().value(),
-      [weak = weak_from_this(), core_incarnation = incarnation()](txn::OrderNumber number,
-                                                                  const std::string& id) {
+      [weak = weak_from_this(), core_incarnation = incarnation()](
+          txn::OrderNumber number, const std::string& id, txn::LastAborts aborts) {
         const auto self = std::static_pointer_cast<TxnShard>(weak.lock());
         if (self == nullptr || self->incarnation() != core_incarnation || self->core() == nullptr) {
           return;
         }
         txn::Output written;
-        self->core()->on_markers_written(number, id, self->node_.clock.wall_ms(), written);
+        self->core()->on_markers_written(number, id, std::move(aborts), self->node_.clock.wall_ms(),
+                                         written);
         self->take(std::move(written));
       });
   core()->finish_replay(executor_.now(), node_.clock.wall_ms(), out);
+  if (may_lack_decisions(*node_.image(), *partition_))
+    core()->abort_ongoing(node_.clock.wall_ms(), out);
   // A log from another cluster has producer IDs that this cluster must not hand out again.
   base::ProducerId largest(-1);
   const std::int64_t next = node_.image()->next_producer_id();

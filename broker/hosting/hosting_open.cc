@@ -6,9 +6,7 @@
 #include "broker/hosting/hosting_round.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/hosting/tier_epoch.h"
-#include "broker/hosting/undecided_loss.h"
 #include "broker/log/directories/partition_metadata.h"
-#include "broker/membership/loss_reports.h"
 #include "broker/membership/registrar.h"
 #include "broker/partition/log_config.h"
 #include "common/base/mutant.h"
@@ -292,10 +290,6 @@ ReplicaServices Hosting::replica_services(LogDirectory& directory) {
                 home_.post([this, partition = std::move(partition)] {
                   if (!stopping_ && manifest_wanted_) manifest_wanted_(partition);
                 });
-              },
-          .aborted_undecided =
-              [&node = node_](const Partition& partition, base::Offset start, base::Offset end) {
-                node.loss_reports->record(undecided_loss(partition, start, end));
               }};
 }
 

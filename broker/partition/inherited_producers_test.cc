@@ -52,11 +52,14 @@ class InheritedProducers : public ::testing::Test, public test::TieredReplicas {
     leader().partition->append(batch, 1000, AppendOrigin::kCoordinator);
     return batch.error;
   }
-  bool is_open_after_unclean_election(int id) {
+  void elect_and_open(int id) {
     elect_uncleanly(id);
     leader().partition->tiers.end_manifest_wait(role.set.leader_epoch);
-    return leader().partition->txns.has_open_transaction(base::ProducerId(1),
-                                                         base::ProducerEpoch(5));
+  }
+  bool is_hanging(std::int16_t epoch, base::BytesView last_abort = {}) {
+    return leader()
+        .partition->txns.find_hanging(base::ProducerId(1), base::ProducerEpoch(epoch), last_abort)
+        .has_value();
   }
   std::int64_t end() { return leader().partition->bounds().end.value(); }
   base::Bytes state_of(int id) {
@@ -107,23 +110,39 @@ TEST_F(InheritedProducers, StayAbortedAfterAnOlderMarker) {
   EXPECT_EQ(aborted->front().first_offset, base::Offset(2));
 }
 
-// Goal: no later commit includes a transaction that was open at an unclean election.
-TEST_F(InheritedProducers, LoseTheirTransactionInAnUncleanElection) {
-  ASSERT_EQ(write(5, 0), kNone);
-  EXPECT_FALSE(is_open_after_unclean_election(1));
-  EXPECT_EQ(write(5, 1), kNone);
-}
-
-// Goal: without fsync that holds too, but not for the mere crash of the last in-sync replica.
-TEST_F(InheritedProducers, KeepTheirTransactionWhenAnUnsyncedLeaderRestarts) {
-  config = std::make_shared<config::TopicConfig>(*config);
-  config->durability = config::Durability::kReplicated;
-  apply_config();
+// Goal: a leader that lacks a marker knows it by the marker's position, or by a later epoch. The
+// next transaction is not taken for that one, although the log uses the offsets again.
+TEST_F(InheritedProducers, HangOnlyIfTheirMarkerIsLost) {
   ASSERT_EQ(write(5, 0), kNone);
   replicate();
-  EXPECT_TRUE(is_open_after_unclean_election(1));
-  EXPECT_FALSE(is_open_after_unclean_election(2));
-  EXPECT_EQ(end(), 2);
+  EXPECT_FALSE(is_hanging(6));
+  elect_and_open(1);
+  for (int repeat = 0; repeat < 5; ++repeat) ASSERT_EQ(mark(5, 3), kNone);
+  world.run_for(std::chrono::seconds(1));
+  const base::Bytes marker = leader().partition->txns.committed_position();
+  elect_and_open(2);
+  EXPECT_FALSE(is_hanging(5));
+  EXPECT_FALSE(is_hanging(4, marker));
+  EXPECT_TRUE(is_hanging(5, marker));
+  EXPECT_TRUE(is_hanging(6));
+  ASSERT_EQ(mark(5, 3), kNone);
+  ASSERT_EQ(write(5, 1), kNone);
+  elect_and_open(2);
+  EXPECT_FALSE(is_hanging(5, marker));
+}
+
+// Goal: each leader asks the coordinator once before it continues a transaction.
+TEST_F(InheritedProducers, AreVerifiedAgainByANewLeader) {
+  const auto is_open = [this] {
+    return leader().partition->txns.has_open_transaction(base::ProducerId(1),
+                                                         base::ProducerEpoch(5));
+  };
+  ASSERT_EQ(write(5, 0), kNone);
+  EXPECT_TRUE(is_open());
+  elect_and_open(1);
+  EXPECT_FALSE(is_open());
+  ASSERT_EQ(write(5, 1), kNone);
+  EXPECT_TRUE(is_open());
 }
 
 // Goal: a follower has the leader's state, before and after the producer's first write. Method: it

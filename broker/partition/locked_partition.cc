@@ -34,8 +34,6 @@ LockedPartition::Later::~Later() {
   call(start_moved, hooks.start_moved);
   call(manifest_wanted, hooks.manifest_wanted);
   if (stalled_at && hooks.follower_stalled) hooks.follower_stalled(partition.name(), *stalled_at);
-  if (aborted_undecided && hooks.aborted_undecided)
-    hooks.aborted_undecided(partition, aborted_undecided->first, aborted_undecided->second);
 }
 
 void LockedPartition::apply(const ReplicaState::Transition& transition) {

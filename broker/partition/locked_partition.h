@@ -27,7 +27,6 @@ class __attribute__((scoped_lockable)) LockedPartition {
     bool start_moved = false;
     bool manifest_wanted = false;
     std::optional<base::Offset> stalled_at;
-    std::optional<std::pair<base::Offset, base::Offset>> aborted_undecided;
   };
 
   // Returns why a leader's work is refused, or kNone.

@@ -356,7 +356,10 @@ TEST_F(MirrorReplicas, TransactionsFromAfterThePromotionStayOpen) {
   replicas.flush(replicas.leader());
   replicate();
   elect(2);
-  EXPECT_TRUE(leader().txns.has_open_transaction(base::ProducerId(42), base::ProducerEpoch(3)));
+  const ProducerEntry entry =
+      leader().with_log([](Log& log) { return *log.producers().find(base::ProducerId(42)); });
+  EXPECT_TRUE(entry.current_txn_first_offset.has_value());
+  EXPECT_EQ(entry.producer_epoch, base::ProducerEpoch(3));
 }
 
 TEST_F(MirrorReplicas, MarkerOfOurCoordinatorSucceedsWithoutBeingWritten) {

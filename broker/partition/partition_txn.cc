@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/partition/locked_partition.h"
+#include "broker/producer/log_position.h"
 #include "common/base/mutant.h"
 #include "common/record/control.h"
 
@@ -17,14 +18,27 @@ bool is_open(const ProducerStates& producers, base::ProducerId id, base::Produce
   return entry != nullptr && entry->current_txn_first_offset && entry->producer_epoch == epoch;
 }
 
+// The records of an open transaction may all be deleted, or unknown to a producer snapshot.
+base::Offset last_offset_in_transaction(const ProducerEntry& entry) {
+  return std::max(entry.last_data_offset(), *entry.current_txn_first_offset);
+}
+
+// A log loses its end only between two leaderships, so this transaction cannot lack its marker.
+bool is_open_in_leadership(const LockedPartition& locked, base::ProducerId id,
+                           base::ProducerEpoch epoch) {
+  const Leadership* led = locked.state.leadership();
+  if (led == nullptr || !is_open(locked.log->producers(), id, epoch)) return false;
+  return last_offset_in_transaction(*locked.log->producers().find(id)) >= led->epoch_start() ||
+         MUTANT("txn-continues-after-lost-abort");
+}
+
 }  // namespace
 
 std::optional<TxnGuard> PartitionTxns::begin_verification(base::ProducerId producer_id,
                                                           base::ProducerEpoch epoch) {
   LockedPartition locked(partition_);
   // While one request asks, those behind it keep their place by standing in line.
-  if (locked.state.leadership() && is_open(locked.log->producers(), producer_id, epoch) &&
-      !guards(locked).is_held(producer_id)) {
+  if (is_open_in_leadership(locked, producer_id, epoch) && !guards(locked).is_held(producer_id)) {
     return std::nullopt;
   }
   return guards(locked).take(producer_id);
@@ -67,7 +81,32 @@ bool PartitionTxns::await_turn_to_verify(base::ProducerId producer_id, TxnGuard 
 
 bool PartitionTxns::has_open_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch) {
   LockedPartition locked(partition_);
-  return locked.state.leadership() && is_open(locked.log->producers(), producer_id, epoch);
+  return is_open_in_leadership(locked, producer_id, epoch);
+}
+
+base::Bytes PartitionTxns::committed_position() {
+  LockedPartition locked(partition_);
+  if (locked.state.as<ReplicaState::Leading>() == nullptr) return {};
+  const base::Offset last = locked.state.high_watermark() - 1;
+  const auto epoch = locked.log->epochs().epoch_at(last);
+  return epoch ? log_position(partition_.topic_id(), *epoch, last) : base::Bytes();
+}
+
+std::optional<ProducerEntry> PartitionTxns::find_hanging(base::ProducerId producer_id,
+                                                         base::ProducerEpoch epoch,
+                                                         base::BytesView last_abort) {
+  LockedPartition locked(partition_);
+  if (locked.state.as<ReplicaState::Leading>() == nullptr) return std::nullopt;
+  const ProducerEntry* entry = locked.log->producers().find(producer_id);
+  if (entry == nullptr || !entry->current_txn_first_offset || entry->producer_epoch > epoch ||
+      is_open_in_leadership(locked, producer_id, entry->producer_epoch))
+    return std::nullopt;
+  const base::Offset last = last_offset_in_transaction(*entry);
+  const auto written_in = locked.log->epochs().epoch_at(last);
+  const bool has_ended =
+      entry->producer_epoch < epoch ||
+      (written_in && is_before(log_position(partition_.topic_id(), *written_in, last), last_abort));
+  return has_ended ? std::optional(*entry) : std::nullopt;
 }
 
 ProducerVerdict PartitionTxns::check_marker(base::ProducerId producer_id, base::ProducerEpoch epoch,
@@ -118,31 +157,23 @@ void PartitionTxns::on_leadership_change(LockedPartition& locked) {
 // were committed. A transaction whose records are all deleted can be aborted whoever owns it.
 // The same goes for a restored topic. Only stable records are copied to the bucket, so a
 // transaction that is open among the remote records has lost its marker too.
-// After an unclean election any may have, and its producer's next commit must not include it.
 void PartitionTxns::abort_orphans(LockedPartition& locked) {
   auto* leading = locked.state.as<ReplicaState::Leading>();
   if (leading == nullptr || MUTANT("link-leaves-transactions-open")) return;
   Log& log = *locked.log;
   const auto before = leading->has_aborted_foreign ? std::nullopt : locked.state.foreign_before();
-  const bool is_synced = locked.config->durability == config::Durability::kFsync;
-  const auto unclean =
-      leading->has_aborted_foreign ? std::nullopt : locked.state.lacks_markers_before(is_synced);
   const base::Offset local_start = log.local_start_offset();
   const auto is_remote = [&, has_remote = local_start > log.start_offset()](const auto& first) {
     return has_remote && first && *first < local_start;
   };
-  if (!before && !unclean && !is_remote(log.producers().first_unstable_offset())) return;
+  if (!before && !is_remote(log.producers().first_unstable_offset())) return;
   const base::WallMs now = locked.services.clock->wall_ms();
   std::vector<base::Bytes> markers;
-  std::optional<std::pair<base::Offset, base::Offset>> undecided;
   for (const ProducerEntry* entry : log.producers().with_open_transactions()) {
     const base::Offset last = entry->last_data_offset();
     const bool is_foreign =
         before && (last < log.start_offset() || log.epochs().epoch_at(last) < before);
-    const bool is_undecided = unclean && log.epochs().epoch_at(last).value_or(*unclean) < *unclean;
-    if (!is_foreign && !is_undecided && !is_remote(entry->current_txn_first_offset)) continue;
-    if (is_undecided && !undecided)
-      undecided = {*entry->current_txn_first_offset, log.end_offset()};
+    if (!is_foreign && !is_remote(entry->current_txn_first_offset)) continue;
     markers.push_back(record::build_end_txn_marker(
         {.commit = false, .coordinator_epoch = std::max(entry->coordinator_epoch, 0)},
         entry->producer_id, entry->producer_epoch, now));
@@ -153,7 +184,6 @@ void PartitionTxns::abort_orphans(LockedPartition& locked) {
     if (!appended) return;  // Partition::on_time() tries again.
     locked.after_write(appended->bytes, appended->rolled);
     locked.sync_for_waiter();
-    locked.later.aborted_undecided = undecided;
   }
   leading->has_aborted_foreign = true;
 }

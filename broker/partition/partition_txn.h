@@ -19,7 +19,7 @@ class PartitionTxns {
  public:
   explicit PartitionTxns(Partition& partition) : partition_(partition) {}
 
-  // Nothing if the producer's transaction is already open here: append. Otherwise the request waits
+  // Nothing if has_open_transaction() holds for the producer: append. Otherwise the request waits
   // in the producer's line with this guard, until end_verification(). At the front it asks the
   // coordinator, unless an earlier request has opened the transaction; its batch carries the guard.
   std::optional<TxnGuard> begin_verification(base::ProducerId producer_id,
@@ -33,8 +33,14 @@ class PartitionTxns {
   // call) when nobody is. An error: the partition is led in another epoch, or closed.
   bool await_turn_to_verify(base::ProducerId producer_id, TxnGuard guard, io::Executor& home,
                             std::shared_ptr<PartitionListener> listener, std::uint64_t tag);
-  // A transaction of the producer is open here in this epoch.
+  // A transaction of the producer is open here in this epoch, and this leader has written to it.
   bool has_open_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch);
+  // Returns the log_position() of the last committed record, or nothing unless it leads.
+  base::Bytes committed_position();
+  // Returns the producer's entry if its open transaction has lost its marker. The coordinator has
+  // ended all transactions before `epoch`, and all before the position `last_abort`.
+  std::optional<ProducerEntry> find_hanging(base::ProducerId producer_id, base::ProducerEpoch epoch,
+                                            base::BytesView last_abort);
   // May such a marker be appended? If so, guards are broken: what asks now asks too late.
   ProducerVerdict check_marker(base::ProducerId producer_id, base::ProducerEpoch epoch,
                                std::int32_t coordinator_epoch, int transaction_version);

@@ -37,9 +37,6 @@ struct ReplicaServices {
   std::function<void(PartitionName, base::Offset)> follower_stalled;
   // A client needs a leader that waits for its manifest. Any thread, no lock held.
   std::function<void(std::shared_ptr<Partition>)> manifest_wanted;
-  // The leader has aborted the transactions that an unclean election left open between these
-  // offsets. Any thread, no lock held.
-  std::function<void(const Partition&, base::Offset, base::Offset)> aborted_undecided;
 };
 
 }  // namespace broker

@@ -39,10 +39,6 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
   const PartitionRole before = std::exchange(role_, std::move(role));
   const bool is_new_epoch = leader_epoch() > before.set.leader_epoch;
   Transition transition{.follows_unclean_election = before.protected_from != role_.protected_from};
-  if (transition.follows_unclean_election) {
-    was_outside_isr_ = before.is_current && !before.set.isr.empty() && role_.leader == self_ &&
-                       std::ranges::count(before.set.isr, self_) == 0;
-  }
   Leadership* led = leadership();
   const bool is_leader = role_.leader == self_ || (led && MUTANT("node-leads-on-when-replaced"));
   if (led && is_leader && !is_new_epoch) {
@@ -231,12 +227,6 @@ base::Offset ReplicaState::high_watermark() const {
 std::optional<base::LeaderEpoch> ReplicaState::foreign_before() const {
   if (role_.is_mirror) return std::nullopt;
   return std::max({role_.promoted_epoch, role_.restored_epoch, skipped_in_});
-}
-
-std::optional<base::LeaderEpoch> ReplicaState::lacks_markers_before(bool is_synced) const {
-  const bool is_own = role_.protected_from > base::LeaderEpoch(0) &&
-                      role_.protected_from > std::max(role_.promoted_epoch, role_.restored_epoch);
-  return is_own && (is_synced || was_outside_isr_) ? role_.protected_from : std::nullopt;
 }
 
 }  // namespace broker

@@ -133,10 +133,6 @@ class ReplicaState {
   // Records of earlier epochs come from a link's source or from the bucket, so their transactions
   // have no coordinator here.
   std::optional<base::LeaderEpoch> foreign_before() const;
-  // The leader may lack the markers of transactions from before this unclean election. A log that
-  // is not synced counts as unclean after any crash, so then only an election from outside the ISR
-  // does.
-  std::optional<base::LeaderEpoch> lacks_markers_before(bool is_synced) const;
   Copying& copying() { return copying_; }
 
  private:
@@ -163,7 +159,6 @@ class ReplicaState {
   // as the leader.
   std::optional<base::LeaderEpoch> had_manifest_in_;
   std::optional<base::LeaderEpoch> skipped_in_;
-  bool was_outside_isr_ = false;  // The last unclean election chose it from there.
   Copying copying_;
 };
 

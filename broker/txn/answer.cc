@@ -43,14 +43,16 @@ bool TxnCoordinator::fits(const Transaction& transaction) const {
 }
 
 void TxnCoordinator::save(Transaction next, base::WallMs wall_ms, Output& out) {
+  const Transaction* before = find(next.id);
+  if (before != nullptr && (before->producer_id != next.producer_id || before->epoch != next.epoch))
+    next.last_aborts.clear();
   next.updated_ms = wall_ms;
   last_append_ = last_append_ + 1;
   next.last_append = last_append_;
   Append append{.number = last_append_, .timestamp_ms = wall_ms, .records = {}};
   append.records.push_back(encode_transaction(next));
   out.append.push_back(std::move(append));
-  const Transaction* before = find(next.id);
-  if (before == nullptr) id_bytes_ += next.id.size();
+  id_bytes_ += next.kept_bytes() - (before != nullptr ? before->kept_bytes() : 0);
   if (before != nullptr && before->is_open()) --open_count_;
   if (next.is_open()) ++open_count_;
   std::string id = next.id;

@@ -34,12 +34,14 @@ void TxnCoordinator::handle(const Call& call, const AddPartitions& request, Outp
   const ErrorCode error = check_producer(current, request.producer);
   if (error != ErrorCode::kNone) return refuse(error);
   PartitionsAnswer response;
-  response.partitions.assign(request.partitions.size(), ErrorCode::kNone);
+  response.partitions.assign(request.partitions.size(), {});
   const bool is_open = current->is(State::kOngoing);
   if (request.verify_only) {
     for (std::size_t i = 0; i < request.partitions.size(); ++i) {
       const bool is_in = is_open && current->partitions.contains(request.partitions[i]);
-      if (!is_in) response.partitions[i] = ErrorCode::kTransactionAbortable;
+      if (!is_in) response.partitions[i].error = ErrorCode::kTransactionAbortable;
+      response.partitions[i].last_abort =
+          last_abort_in(current->last_aborts, request.partitions[i]);
     }
     return answer_after(current->last_append, call.token, std::move(response), out);
   }
@@ -182,7 +184,8 @@ void TxnCoordinator::order_markers(Transaction& transaction, Output& out) {
                     .producer = {transaction.producer_id, transaction.epoch},
                     .commit = transaction.is(State::kPrepareCommit),
                     .transaction_version = transaction.client_version,
-                    .partitions = {transaction.partitions.begin(), transaction.partitions.end()}};
+                    .partitions = {transaction.partitions.begin(), transaction.partitions.end()},
+                    .last_aborts = transaction.last_aborts};
   if (transaction.last_append <= committed_ || MUTANT("txn-marks-before-prepared")) {
     return out.markers.push_back(std::move(order));
   }
@@ -190,7 +193,7 @@ void TxnCoordinator::order_markers(Transaction& transaction, Output& out) {
 }
 
 void TxnCoordinator::on_markers_written(OrderNumber number, const std::string& id,
-                                        base::WallMs wall_ms, Output& out) {
+                                        LastAborts written, base::WallMs wall_ms, Output& out) {
   Transaction* current = find(id);
   if (current == nullptr || current->order != number) return;
   CHECK(current->is_preparing());
@@ -203,6 +206,18 @@ void TxnCoordinator::on_markers_written(OrderNumber number, const std::string& i
     next.producer_id = current->next_producer_id;
     next.next_producer_id = kNoProducerId;
     next.epoch = base::ProducerEpoch(0);
+  }
+  if (!written.empty()) {
+    written.merge(next.last_aborts);
+    next.last_aborts = std::move(written);
+    // Without room for the positions, the producer needs a new epoch, as after a timeout. One that
+    // is beyond the last epoch has been fenced already.
+    const bool has_grown = next.kept_bytes() > current->kept_bytes();
+    if (!fits(next) || (has_grown && id_bytes_ > config_.id_bytes_max)) {
+      next.last_aborts.clear();
+      if (next.epoch <= kLastEpoch)
+        next.last_epoch = std::exchange(next.epoch, next.epoch + std::int16_t{1});
+    }
   }
   save(std::move(next), wall_ms, out);
 }

@@ -154,7 +154,7 @@ TEST(End, WaitsForTheLog) {
   ASSERT_EQ(orders.size(), 1u);
   bench.write_markers();
   Output out;
-  bench.shard->on_markers_written(orders[0].number, "x", bench.wall(), out);
+  bench.shard->on_markers_written(orders[0].number, "x", {}, bench.wall(), out);
   EXPECT_TRUE(out.append.empty());
 }
 

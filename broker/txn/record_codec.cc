@@ -51,6 +51,10 @@ std::optional<Transaction> load(const std::string& id, const wire::TransactionLo
       }
     }
   }
+  for (const auto& topic : saved.moldau_last_aborts) {
+    for (const auto& each : topic.partitions)
+      out.last_aborts[{topic.topic, each.partition}] = each.position;
+  }
   return out;
 }
 
@@ -76,6 +80,11 @@ Record encode_transaction(const Transaction& transaction) {
       }
       topics.back().partition_ids.push_back(at.partition);
     }
+  }
+  for (auto& topics = saved.moldau_last_aborts;
+       const auto& [at, position] : transaction.last_aborts) {
+    if (topics.empty() || topics.back().topic != at.topic) topics.push_back({.topic = at.topic});
+    topics.back().partitions.push_back({at.partition, position});
   }
   return {.key = key_of(transaction.id), .value = encode(kValueVersion, saved, kValueVersion)};
 }

@@ -49,7 +49,7 @@ class Bench : public CoordinatorBench<TxnCoordinator, Output> {
   ErrorCode verify(const std::string& id, Producer producer, std::int32_t partition = 0) {
     const auto got = answer<PartitionsAnswer>(send(AddPartitions{
         .id = id, .producer = producer, .partitions = {{"t", partition}}, .verify_only = true}));
-    return got.error != ErrorCode::kNone ? got.error : got.partitions.at(0);
+    return got.error != ErrorCode::kNone ? got.error : got.partitions.at(0).error;
   }
   ProducerAnswer end(const std::string& id, Producer producer, bool commit,
                      std::int16_t version = 0) {
@@ -57,10 +57,10 @@ class Bench : public CoordinatorBench<TxnCoordinator, Output> {
         .id = id, .producer = producer, .commit = commit, .client_version = version}));
   }
   // Every order that is out is done.
-  void write_markers() {
+  void write_markers(const LastAborts& written = {}) {
     for (MarkerOrder& order : std::exchange(orders, {})) {
       Output out;
-      shard->on_markers_written(order.number, order.id, wall(), out);
+      shard->on_markers_written(order.number, order.id, written, wall(), out);
       take(std::move(out));
     }
   }

@@ -48,6 +48,12 @@ void TxnCoordinator::abort_timed_out(base::Instant now, base::WallMs wall_ms, Ou
   }
 }
 
+void TxnCoordinator::abort_ongoing(base::WallMs wall_ms, Output& out) {
+  for (const auto& [id, each] : transactions_) {
+    if (each.is(State::kOngoing)) fence(each, each.epoch, wall_ms, out);
+  }
+}
+
 void TxnCoordinator::expire_ids(base::WallMs wall_ms, Output& out) {
   const auto after = std::chrono::duration_cast<std::chrono::milliseconds>(config_.expiration);
   std::vector<Record> records;
@@ -77,7 +83,7 @@ void TxnCoordinator::expire_ids(base::WallMs wall_ms, Output& out) {
     bytes += more;
     records.push_back(std::move(record));
     ++stats_.expired_ids;
-    id_bytes_ -= each.id.size();
+    id_bytes_ -= each.kept_bytes();
     transactions_.erase(it);
   }
   leave();

@@ -19,13 +19,25 @@ std::optional<State> state_of(std::string_view name) {
   return std::nullopt;
 }
 
+base::Bytes last_abort_in(const LastAborts& aborts, const TopicPartition& at) {
+  const auto found = aborts.find(at);
+  return found != aborts.end() ? found->second : base::Bytes();
+}
+
+std::size_t Transaction::kept_bytes() const {
+  std::size_t bytes = id.size();
+  for (const auto& [at, position] : last_aborts)
+    bytes += sizeof(LastAborts::value_type) + at.topic.size() + position.size();
+  return bytes;
+}
+
 bool Transaction::same_record(const Transaction& other) const {
   return id == other.id && state == other.state && producer_id == other.producer_id &&
          previous_producer_id == other.previous_producer_id &&
          next_producer_id == other.next_producer_id && epoch == other.epoch &&
          timeout_ms == other.timeout_ms && partitions == other.partitions &&
          started_ms == other.started_ms && updated_ms == other.updated_ms &&
-         client_version == other.client_version;
+         client_version == other.client_version && last_aborts == other.last_aborts;
 }
 
 }  // namespace broker::txn

@@ -12,12 +12,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "broker/txn/ids.h"
+#include "common/base/bytes.h"
 #include "common/base/time.h"
 
 namespace broker::txn {
@@ -43,6 +45,12 @@ struct TopicPartition {
   friend auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
 };
 
+// Where a producer's last abort marker is in each partition (broker/producer/log_position.h). In
+// version 1 of the protocol, nothing else tells a leader that its log has lost that marker.
+using LastAborts = std::map<TopicPartition, base::Bytes>;
+// Returns no bytes if there is no such marker.
+base::Bytes last_abort_in(const LastAborts& aborts, const TopicPartition& at);
+
 struct Transaction {
   std::string id;
   State state = State::kEmpty;
@@ -55,6 +63,7 @@ struct Transaction {
   base::WallMs started_ms = -1;  // of the transaction; -1 before the first
   base::WallMs updated_ms = 0;
   std::int16_t client_version = 0;  // transaction version by which it was last moved
+  LastAborts last_aborts;           // These are the aborts of the present epoch.
 
   // Not in the log.
   std::optional<base::Instant> started_at;    // by the clock that does not jump
@@ -67,6 +76,8 @@ struct Transaction {
   bool is_open() const { return is(State::kOngoing) || is_preparing(); }
   bool is_complete() const { return is(State::kCompleteCommit) || is(State::kCompleteAbort); }
   bool epoch_exhausted() const { return epoch >= kLastEpoch; }
+  // Returns what counts against Config::id_bytes_max.
+  std::size_t kept_bytes() const;
   // What a restart would find.
   bool same_record(const Transaction& other) const;
 };

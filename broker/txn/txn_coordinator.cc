@@ -35,7 +35,7 @@ void TxnCoordinator::replay(base::BytesView key, std::optional<base::BytesView> 
 
 void TxnCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Output& out) {
   for (auto& [id_, transaction] : transactions_) {
-    id_bytes_ += transaction.id.size();
+    id_bytes_ += transaction.kept_bytes();
     if (transaction.is_open()) ++open_count_;
     if (transaction.is_preparing()) order_markers(transaction, out);
   }

@@ -60,6 +60,7 @@ struct MarkerOrder {
   bool commit = false;
   std::int16_t transaction_version = 0;
   std::vector<TopicPartition> partitions;
+  LastAborts last_aborts;
 };
 
 // ---- requests
@@ -102,9 +103,13 @@ struct ProducerAnswer {  // to InitProducer and EndTransaction
   wire::ErrorCode error = wire::ErrorCode::kNone;
   Producer producer;
 };
+struct PartitionResult {
+  wire::ErrorCode error = wire::ErrorCode::kNone;
+  base::Bytes last_abort;  // See LastAborts.
+};
 struct PartitionsAnswer {
   wire::ErrorCode error = wire::ErrorCode::kNone;  // of the whole; then `partitions` is empty
-  std::vector<wire::ErrorCode> partitions;         // in the order asked
+  std::vector<PartitionResult> partitions;         // in the order asked
 };
 struct ListedTransaction {
   std::string id;
@@ -155,6 +160,8 @@ class TxnCoordinator {
   // ---- loading: records in log order, then finish_replay once, then everything else.
   void replay(base::BytesView key, std::optional<base::BytesView> value);
   void finish_replay(base::Instant now, base::WallMs wall_ms, Output& out);
+  // Aborts them as a timeout would, because the log may have lost the records of their ends.
+  void abort_ongoing(base::WallMs wall_ms, Output& out);
   std::uint64_t malformed_records() const { return malformed_records_; }
   std::uint64_t later_records() const { return later_records_; }
 
@@ -170,8 +177,8 @@ class TxnCoordinator {
   // Who waits for `number` is told COORDINATOR_NOT_AVAILABLE; the records may be committed yet.
   void give_up_waiting(AppendNumber number, Output& out);
   // Every marker of the order is durable. A late word about an older order changes nothing.
-  void on_markers_written(OrderNumber number, const std::string& id, base::WallMs wall_ms,
-                          Output& out);
+  void on_markers_written(OrderNumber number, const std::string& id, LastAborts written,
+                          base::WallMs wall_ms, Output& out);
   // The answer to wants_producer_id.
   void give_producer_id(std::variant<base::ProducerId, wire::ErrorCode> id, base::Instant now,
                         base::WallMs wall_ms, Output& out);
@@ -236,7 +243,7 @@ class TxnCoordinator {
   base::Instant next_timeout_check_{};
   base::Instant next_expiration_check_{};
   std::size_t open_count_ = 0;
-  std::size_t id_bytes_ = 0;  // of all transactional IDs
+  std::size_t id_bytes_ = 0;  // This is the sum of Transaction::kept_bytes().
   std::uint64_t malformed_records_ = 0;
   std::uint64_t later_records_ = 0;
   Stats stats_;

@@ -1,10 +1,11 @@
 """Tests transactions after a return to volume snapshots, and after an unclean election."""
 
+import contextlib
 import functools
 import subprocess
 import time
 
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 from harness.checks import equal
 from harness.minio import TieredSites
@@ -64,8 +65,9 @@ def applications_restart_after_a_snapshot(sites: TieredSites) -> None:
     equal("refuses a transaction's marker" in node.log(), False, "whether a marker was refused")
 
 
-def lost_abort_is_not_committed(is_unclean: bool, sites: TieredSites) -> None:
+def lost_abort_is_not_committed(case: str, sites: TieredSites) -> None:
     """Broker 2 misses the abort of a record and an offset. It then is elected, or returns to a snapshot."""
+    is_unclean = "unclean" in case
     cluster = sites.new_cluster(3, 1, {"transaction.state.log.num.partitions": "1", "min.insync.replicas": "1",
                                        "transaction.state.log.min.isr": "1", "offsets.topic.num.partitions": "1"})
     cluster.start()
@@ -88,7 +90,8 @@ def lost_abort_is_not_committed(is_unclean: bool, sites: TieredSites) -> None:
         equal(producer.flush(WAIT), 0, "the unsent records")
 
     producer, topics = new_producer(), ["__consumer_offsets", "events"]
-    for topic in "__transaction_state", "input", *topics:
+    topics += ["__transaction_state"] * (case == "an unclean coordinator")
+    for topic in sorted({"__transaction_state", "input", *topics}):
         brokers = "1" if topic not in topics else "3,2" if is_unclean else "2"
         commands.run("partition", "move", topic, "0", "--to", brokers, "--yes")
     write("aborted", "input")
@@ -101,6 +104,8 @@ def lost_abort_is_not_committed(is_unclean: bool, sites: TieredSites) -> None:
         replica.resume()
     producer.abort_transaction(WAIT)
     until("the abort is complete", WAIT, lambda: "CompleteAbort" in commands.run("txn", "describe", "job"))
+    if case == "a snapshot before the commit":
+        write("lost", "events")
     if is_unclean:
         for topic in topics:
             commands.run("config", "set", "topic", topic, "unclean.leader.election.enable=true")
@@ -108,8 +113,16 @@ def lost_abort_is_not_committed(is_unclean: bool, sites: TieredSites) -> None:
     else:
         lose(replica)
         subprocess.run(["cp", "-aT", snapshot, replica.data], check=True)
-        producer = new_producer()
     replica.start()
+    if case == "a snapshot before the commit":
+        producer.commit_transaction(WAIT)
+    elif case == "an unclean coordinator":
+        topics = []  # The coordinator aborts the transaction itself, and fences the producer.
+        with contextlib.suppress(KafkaException):
+            write("fenced", "events")
+            producer.commit_transaction(WAIT)
+    if case not in ("a snapshot", "an unclean leader"):
+        producer = new_producer()
     write("new", "events")
     producer.commit_transaction(WAIT)
     until_equal("the committed records", WAIT, lambda: consume(commands, "events"), "new\n")
@@ -121,6 +134,7 @@ def lost_abort_is_not_committed(is_unclean: bool, sites: TieredSites) -> None:
 def run_transactions(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "transactions: restarted applications work after a return to a volume snapshot",
               applications_restart_after_a_snapshot, long=True)
-    for is_unclean, cause in (False, "a snapshot"), (True, "an unclean leader"):
-        sites.run(suite, f"transactions: an abort that {cause} lacks is not committed later",
-                  functools.partial(lost_abort_is_not_committed, is_unclean), long=True)
+    for case in ("a snapshot", "a snapshot before the commit", "a snapshot and a new producer", "an unclean leader",
+                 "an unclean coordinator"):
+        sites.run(suite, f"transactions: a lost abort is not committed with {case}",
+                  functools.partial(lost_abort_is_not_committed, case), long=True)

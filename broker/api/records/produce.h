@@ -71,10 +71,10 @@ class ProduceOperation final : public PartitionListener,
   void on_turn(wire::ErrorCode error);
   void leave_line(wire::ErrorCode why);
   void verify();
-  void on_verified(const std::vector<wire::ErrorCode>& errors);
+  void on_verified(const std::vector<txn::PartitionResult>& results);
   bool must_ask_again() const;
   void ask_again();
-  void take_verdict(Item& item, wire::ErrorCode error);
+  void take_verdict(Item& item, wire::ErrorCode error, base::BytesView last_abort = {});
   // These are in produce_mirror.cc. The first returns false if the batch is to be appended as
   // usual.
   bool is_taken_by_link(Item& item, const record::BatchView& batch);

@@ -132,18 +132,19 @@ void ProduceOperation::verify() {
     asked.producer = *item.unverified;
     asked.partitions.push_back({item.partition->topic(), item.partition->index()});
   }
-  node_.transactions->verify(reactor_, std::move(asked),
-                             [self = shared_from_this()](const std::vector<ErrorCode>& errors) {
-                               self->on_verified(errors);
-                             });
+  node_.transactions->verify(
+      reactor_, std::move(asked),
+      [self = shared_from_this()](const std::vector<txn::PartitionResult>& results) {
+        self->on_verified(results);
+      });
 }
 
-void ProduceOperation::on_verified(const std::vector<ErrorCode>& errors) {
+void ProduceOperation::on_verified(const std::vector<txn::PartitionResult>& results) {
   const base::Instant now = reactor_.executor.now();
   if (!verify_until_) verify_until_ = now + kAskAgainFor;
   const bool is_implicit = reply_.version() >= kImplicitSince;
-  const bool is_early =
-      is_implicit && !errors.empty() && errors.front() == ErrorCode::kConcurrentTransactions;
+  const bool is_early = is_implicit && !results.empty() &&
+                        results.front().error == ErrorCode::kConcurrentTransactions;
   if ((is_early || must_ask_again()) && now < *verify_until_) {
     self_ = shared_from_this();
     timeout_.on_fire([this] { ask_again(); });
@@ -153,7 +154,9 @@ void ProduceOperation::on_verified(const std::vector<ErrorCode>& errors) {
   }
   std::size_t i = 0;
   for (Item& item : items_) {
-    if (item.unverified) take_verdict(item, errors.at(i++));
+    if (!item.unverified) continue;
+    const txn::PartitionResult& result = results.at(i++);
+    take_verdict(item, result.error, result.last_abort);
   }
   unverified_ = 0;
   await_or_answer();
@@ -178,7 +181,7 @@ void ProduceOperation::ask_again() {
   verify();
 }
 
-void ProduceOperation::take_verdict(Item& item, ErrorCode error) {
+void ProduceOperation::take_verdict(Item& item, ErrorCode error, base::BytesView last_abort) {
   const txn::Producer producer = *std::exchange(item.unverified, std::nullopt);
   if (error == ErrorCode::kNone &&
       !item.partition->txns.is_verified(producer.id, *item.append.guard) &&
@@ -186,7 +189,7 @@ void ProduceOperation::take_verdict(Item& item, ErrorCode error) {
     error = ErrorCode::kConcurrentTransactions;  // markers keep coming: the client may try again
   }
   if (error == ErrorCode::kNone &&
-      abort_hanging_transaction(node_, item.partition, producer, reactor_.executor))
+      abort_hanging_transaction(node_, *item.partition, producer, last_abort, reactor_.executor))
     error = ErrorCode::kConcurrentTransactions;
   if (error != ErrorCode::kNone) {
     refuse(item, told(error, reply_.version()),

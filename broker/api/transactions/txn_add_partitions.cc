@@ -41,7 +41,7 @@ struct Results {
   void for_each(Visit visit) {
     for (auto& topic : topics) {
       for (auto& result : topic.results_by_partition) {
-        visit(topic.name, result.partition_index, result.partition_error_code);
+        visit(topic.name, result.partition_index, result);
       }
     }
   }
@@ -52,9 +52,10 @@ void ask(Context& context, txn::AddPartitions request, std::vector<Topic> topics
   auto results = std::make_shared<Results>(topics);
   const auto image = context.node.image();
   bool all_exist = true;
-  results->for_each([&](const std::string& topic, std::int32_t partition, ErrorCode& error) {
+  results->for_each([&](const std::string& topic, std::int32_t partition, auto& result) {
     const bool is_there = exists(*image, topic, partition);
-    error = is_there ? ErrorCode::kOperationNotAttempted : ErrorCode::kUnknownTopicOrPartition;
+    result.partition_error_code =
+        is_there ? ErrorCode::kOperationNotAttempted : ErrorCode::kUnknownTopicOrPartition;
     all_exist = all_exist && is_there;
     if (all_exist) request.partitions.push_back({topic, partition});
   });
@@ -67,9 +68,11 @@ void ask(Context& context, txn::AddPartitions request, std::vector<Topic> topics
         txn::PartitionsAnswer all{.error = answer ? ErrorCode::kNone : answer.error()};
         if (answer) all = std::move(std::get<txn::PartitionsAnswer>(*answer));
         std::size_t i = 0;
-        results->for_each([&](const std::string&, std::int32_t, ErrorCode& error) {
-          error = all.error != ErrorCode::kNone ? fencing_error(all.error, knows_fenced)
-                                                : all.partitions[i++];
+        results->for_each([&](const std::string&, std::int32_t, auto& result) {
+          result.partition_error_code = fencing_error(all.error, knows_fenced);
+          if (all.error != ErrorCode::kNone) return;
+          result.partition_error_code = all.partitions[i].error;
+          result.moldau_last_abort = std::move(all.partitions[i++].last_abort);
         });
         done(std::move(results->topics));
       });

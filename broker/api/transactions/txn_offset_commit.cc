@@ -107,27 +107,27 @@ void commit(std::shared_ptr<Asked> asked, std::shared_ptr<Partition> partition) 
 void verify(Reactor& reactor, std::shared_ptr<Asked> asked, std::shared_ptr<Partition> partition) {
   TxnCoordinators& transactions = *asked->node.transactions;
   txn::AddPartitions ask = asked->ask;
-  transactions.verify(reactor, std::move(ask),
-                      [&reactor, asked, partition](const std::vector<ErrorCode>& errors) mutable {
-                        const auto producer = asked->commit.producer->id;
-                        const std::optional<TxnGuard>& guard = asked->commit.guard;
-                        ErrorCode error = errors.at(0);
-                        if (error == ErrorCode::kNone &&
-                            abort_hanging_transaction(asked->node, partition, asked->ask.producer,
-                                                      reactor.executor))
-                          error = ErrorCode::kCoordinatorLoadInProgress;
-                        if (error == ErrorCode::kNone) {
-                          if (partition->txns.is_verified(producer, *guard))
-                            return commit(asked, partition);
-                          if (++asked->broken_guards < kBrokenGuardsMax) {
-                            partition->txns.renew_verification(producer, *guard);
-                            return verify(reactor, asked, partition);
-                          }
-                          error = ErrorCode::kCoordinatorLoadInProgress;  // the client tries again
-                        }
-                        partition->txns.end_verification(producer, *guard);
-                        asked->finish(error);
-                      });
+  transactions.verify(
+      reactor, std::move(ask),
+      [&reactor, asked, partition](const std::vector<txn::PartitionResult>& results) mutable {
+        const auto producer = asked->commit.producer->id;
+        const std::optional<TxnGuard>& guard = asked->commit.guard;
+        ErrorCode error = results.at(0).error;
+        if (error == ErrorCode::kNone &&
+            abort_hanging_transaction(asked->node, *partition, asked->ask.producer,
+                                      results[0].last_abort, reactor.executor))
+          error = ErrorCode::kCoordinatorLoadInProgress;
+        if (error == ErrorCode::kNone) {
+          if (partition->txns.is_verified(producer, *guard)) return commit(asked, partition);
+          if (++asked->broken_guards < kBrokenGuardsMax) {
+            partition->txns.renew_verification(producer, *guard);
+            return verify(reactor, asked, partition);
+          }
+          error = ErrorCode::kCoordinatorLoadInProgress;  // the client tries again
+        }
+        partition->txns.end_verification(producer, *guard);
+        asked->finish(error);
+      });
 }
 
 }  // namespace

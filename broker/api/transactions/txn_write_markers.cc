@@ -42,18 +42,23 @@ void write_txn_markers(Context& context, const wire::WriteTxnMarkersRequest& req
   // The response keeps its shape from here on: what was filled in stays where it is.
   for (std::size_t m = 0; m < request.markers.size(); ++m) {
     const auto& asked = request.markers[m];
-    const TxnMarker marker{.producer = producer_of(asked.producer_id, asked.producer_epoch),
-                           .commit = asked.transaction_result,
-                           .coordinator_epoch = asked.coordinator_epoch,
-                           .transaction_version = asked.transaction_version};
+    TxnMarker marker{.producer = producer_of(asked.producer_id, asked.producer_epoch),
+                     .commit = asked.transaction_result,
+                     .coordinator_epoch = asked.coordinator_epoch,
+                     .transaction_version = asked.transaction_version};
+    for (const auto& topic : asked.topics) {
+      for (const auto& each : topic.moldau_last_aborts)
+        marker.last_aborts[{topic.name, each.partition}] = each.position;
+    }
     for (auto& topic : all->response.markers[m].topics) {
       txn::TopicPartition at{topic.name, 0};
       for (auto& partition : topic.partitions) {
         ++all->missing;
         at.partition = partition.partition_index;
         write_marker(context.node, at, marker, context.reactor.executor,
-                     [all, to = &partition.error_code](ErrorCode error) {
-                       *to = error;
+                     [all, to = &partition](txn::PartitionResult result) {
+                       to->error_code = result.error;
+                       to->moldau_position = std::move(result.last_abort);
                        all->one_done();
                      });
       }

@@ -4,6 +4,8 @@
 #include <vector>
 
 #include "common/record/builder.h"
+#include "common/wire/msg/add_partitions_to_txn_request.h"
+#include "common/wire/msg/add_partitions_to_txn_response.h"
 #include "common/wire/msg/delete_records_request.h"
 #include "common/wire/msg/delete_records_response.h"
 #include "common/wire/msg/end_txn_request.h"
@@ -28,7 +30,10 @@ TxnWriter::TxnWriter(Cluster& cluster, const std::string& topic, std::int32_t pa
   start();
 }
 
-void TxnWriter::ask() { producer_id_ < 0 ? init() : end(); }
+void TxnWriter::ask() {
+  if (producer_id_ < 0) return init();
+  is_adding_ ? add_partition() : end();
+}
 
 void TxnWriter::init() {
   const wire::InitProducerIdRequest request{.transactional_id = name_,
@@ -37,6 +42,7 @@ void TxnWriter::init() {
     if (went_wrong(response != nullptr, response ? response->error_code : ErrorCode::kNone)) return;
     producer_id_ = response->producer_id;
     epoch_ = response->producer_epoch;
+    sequence_ = 0;
     begin();
   });
 }
@@ -44,10 +50,28 @@ void TxnWriter::init() {
 void TxnWriter::begin() {
   is_done_ = is_finishing_ && has_committed_ && has_aborted_;
   if (is_done_) return;
-  sequence_ = 0;
   written_.clear();
   commits_ = random_.chance(3, 5);
-  soon([this] { produce(); });
+  soon([this] { keeps_epoch ? add_partition() : produce(); });
+}
+
+void TxnWriter::add_partition() {
+  is_adding_ = true;
+  const wire::AddPartitionsToTxnRequest request{.v3_and_below_transactional_id = name_,
+                                                .v3_and_below_producer_id = producer_id_,
+                                                .v3_and_below_producer_epoch = epoch_,
+                                                .v3_and_below_topics = {{topic_, {partition_}}}};
+  client_.call<wire::AddPartitionsToTxnResponse>(request, 3, [this](const auto* response) {
+    const ErrorCode error = response ? response->results_by_topic_v3_and_below.at(0)
+                                           .results_by_partition.at(0)
+                                           .partition_error_code
+                                     : ErrorCode::kNone;
+    if (error == ErrorCode::kProducerFenced) return give_up();
+    if (went_wrong(response != nullptr, error)) return;
+    is_adding_ = false;
+    leader_.find_leader();
+    produce();
+  });
 }
 
 // From version 12 on, the leader adds the partition to the transaction.
@@ -68,17 +92,20 @@ void TxnWriter::produce() {
   request.topic_data.emplace_back().name = topic_;
   request.topic_data.back().partition_data.push_back(
       {.index = partition_, .records = wire::Records::of(batch)});
-  leader_.call<wire::ProduceResponse>(request, 12, [this, values](const auto* response) {
-    if (response == nullptr) return give_up();
-    const auto& result = response->responses.at(0).partition_responses.at(0);
-    if (result.error_code != ErrorCode::kNone) return give_up();
-    std::int64_t offset = result.base_offset;
-    for (const Value value : values) written_[offset++] = value;
-    sequence_ += static_cast<std::int32_t>(values.size());
-    if (!deletes_records || !random_.chance(1, 12)) return go_on();
-    // The new start may lie in the open transaction, in the group's window or below it.
-    delete_records(std::max<std::int64_t>(offset - random_.between(1, 40), 0));
-  });
+  leader_.call<wire::ProduceResponse>(
+      request, keeps_epoch ? 9 : 12, [this, values](const auto* response) {
+        if (response == nullptr) return give_up();
+        const auto& result = response->responses.at(0).partition_responses.at(0);
+        if (keeps_epoch && result.error_code == ErrorCode::kNotEnoughReplicas)
+          return soon([this] { produce(); });
+        if (result.error_code != ErrorCode::kNone) return give_up();
+        std::int64_t offset = result.base_offset;
+        for (const Value value : values) written_[offset++] = value;
+        sequence_ += static_cast<std::int32_t>(values.size());
+        if (!deletes_records || !random_.chance(1, 12)) return go_on();
+        // The new start may lie in the open transaction, in the group's window or below it.
+        delete_records(std::max<std::int64_t>(offset - random_.between(1, 40), 0));
+      });
 }
 
 void TxnWriter::delete_records(std::int64_t end) {
@@ -95,6 +122,8 @@ void TxnWriter::delete_records(std::int64_t end) {
 }
 
 void TxnWriter::go_on() {
+  is_done_ = pauses_in_transaction;
+  if (is_done_) return;
   soon([this] { random_.chance(1, 2) ? produce() : end(); });
 }
 
@@ -106,7 +135,7 @@ void TxnWriter::end() {
                                     .producer_id = producer_id_,
                                     .producer_epoch = epoch_,
                                     .committed = commits_};
-  client_.call<wire::EndTxnResponse>(request, 5, [this](const auto* response) {
+  client_.call<wire::EndTxnResponse>(request, keeps_epoch ? 3 : 5, [this](const auto* response) {
     const ErrorCode error = response ? response->error_code : ErrorCode::kNone;
     // A late InitProducerId aborts the transaction, and so does a new coordinator whose clock is
     // ahead by more than the timeout.
@@ -119,6 +148,8 @@ void TxnWriter::end() {
       for (const auto& [offset, value] : written_) history_.acknowledged(value, offset);
     }
     (commits_ ? has_committed_ : has_aborted_) = true;
+    if (keeps_epoch) return begin();
+    sequence_ = 0;
     producer_id_ = response->producer_id;
     epoch_ = response->producer_epoch;
     begin();

@@ -27,13 +27,24 @@ class TxnWriter : public Keeper {
     has_committed_ = has_aborted_ = false;
     begin();
   }
+  // It is done again afterwards.
+  void abort() {
+    is_done_ = commits_ = pauses_in_transaction = false;
+    is_finishing_ = has_committed_ = true;
+    end();
+  }
 
   bool deletes_records = true;
+  // With this, it uses version 1 of the protocol, and repeats a refused batch as librdkafka does.
+  bool keeps_epoch = false;
+  // With this, it is done after the next batch, and abort() ends that transaction.
+  bool pauses_in_transaction = false;
 
  private:
   void ask() override;
   void init();
   void begin();
+  void add_partition();
   void produce();
   void delete_records(std::int64_t end);
   void go_on();
@@ -48,6 +59,7 @@ class TxnWriter : public Keeper {
   std::int16_t epoch_ = -1;
   std::int32_t sequence_ = 0;
   std::map<std::int64_t, Value> written_;  // These are the open transaction's values by offset.
+  bool is_adding_ = false;
   bool commits_ = false;
   bool has_committed_ = false;
   bool has_aborted_ = false;

@@ -1,4 +1,5 @@
 // The workload `tiered-unclean`. The consumer fails the run if it gets an aborted record.
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -25,11 +26,18 @@ class TieredUnclean : private TieredCluster {
     settle(topic_);
     writer_ = std::make_unique<TxnWriter>(cluster, topic_, 0);
     writer_->deletes_records = false;
+    writer_->keeps_epoch = random.chance(2, 3);
+    world.run_for(std::chrono::seconds(2));
+    writer_->pauses_in_transaction = true;
+    if (!await("an open transaction", [this] { return writer_->is_done(); })) return;
     BrokerMachine& outdated = any_broker();
-    if (!await("an open transaction", [&] { return has_open_transaction(outdated); })) return;
     stop(outdated, false);
-    writer_->finish();
-    await("the producer pausing", [this] { return writer_->is_done(); });
+    writer_->abort();
+    await("the abort", [this] {
+      return writer_->is_done() && leader_of(topic_) != nullptr &&
+             !has_open_transaction(*leader_of(topic_));
+    });
+    world.run_for(std::chrono::seconds(5));  // The coordinator completes the transaction.
     for (const auto& broker : cluster.brokers) {
       if (broker->up()) stop(*broker, true);
     }
@@ -39,11 +47,20 @@ class TieredUnclean : private TieredCluster {
       return;
     const bool was_open = has_open_transaction(outdated);
     alter(topic_, {{"unclean.leader.election.enable", "true"}});
-    await("the abort",
-          [&] { return leader_of(topic_) != nullptr && !has_open_transaction(outdated); });
+    await("the election", [this] { return leader_of(topic_) != nullptr; });
     start_all();
     settle(topic_);
+    // Without the controller nothing can be reported, so nothing may be given up.
+    const bool loses_controller = was_open && writer_->keeps_epoch;
+    const base::Offset end = replica_on(outdated, topic_)->bounds().end;
+    if (loses_controller) cluster.controllers[0]->crash(false);
     writer_->resume();
+    if (loses_controller) {
+      world.run_for(std::chrono::seconds(2));
+      expect(replica_on(outdated, topic_)->bounds().end == end,
+             "the log has grown before the report");
+      cluster.controllers[0]->start();
+    }
     await("the producer finishing", [this] { return writer_->is_done(); });
     read_all(topic_, true);
     expect(watch.image().losses().size() == (was_open ? 2 : 1),
