@@ -100,9 +100,9 @@ void write_marker(Node& node, const txn::TopicPartition& at, const TxnMarker& ma
     return done({ErrorCode::kNotEnoughReplicas});
   const std::weak_ptr<Partition> aborted = keeps_epoch && !marker.commit ? partition : nullptr;
   append_marker(node, at, partition.get(), marker, back,
-                [aborted, done = std::move(done)](ErrorCode error) mutable {
+                [aborted, writer, done = std::move(done)](ErrorCode error) mutable {
                   const auto open = error == ErrorCode::kNone ? aborted.lock() : nullptr;
-                  done({error, open ? open->txns.committed_position() : base::Bytes()});
+                  done({error, open ? open->txns.committed_position(writer.id) : base::Bytes()});
                 });
 }
 

@@ -119,7 +119,7 @@ TEST_F(InheritedProducers, HangOnlyIfTheirMarkerIsLost) {
   elect_and_open(1);
   for (int repeat = 0; repeat < 5; ++repeat) ASSERT_EQ(mark(5, 3), kNone);
   world.run_for(std::chrono::seconds(1));
-  const base::Bytes marker = leader().partition->txns.committed_position();
+  const base::Bytes marker = leader().partition->txns.committed_position(base::ProducerId(1));
   elect_and_open(2);
   EXPECT_FALSE(is_hanging(5));
   EXPECT_FALSE(is_hanging(4, marker));

@@ -32,6 +32,13 @@ bool is_open_in_leadership(const LockedPartition& locked, base::ProducerId id,
          MUTANT("txn-continues-after-lost-abort");
 }
 
+base::Bytes position_at(const LockedPartition& locked, base::Offset offset,
+                        const ProducerEntry& entry) {
+  const auto epoch = locked.log->epochs().epoch_at(offset);
+  if (!epoch) return {};
+  return log_position(locked.partition.topic_id(), *epoch, offset, entry.last_sequence());
+}
+
 }  // namespace
 
 std::optional<TxnGuard> PartitionTxns::begin_verification(base::ProducerId producer_id,
@@ -84,12 +91,12 @@ bool PartitionTxns::has_open_transaction(base::ProducerId producer_id, base::Pro
   return is_open_in_leadership(locked, producer_id, epoch);
 }
 
-base::Bytes PartitionTxns::committed_position() {
+base::Bytes PartitionTxns::committed_position(base::ProducerId producer_id) {
   LockedPartition locked(partition_);
   if (locked.state.as<ReplicaState::Leading>() == nullptr) return {};
-  const base::Offset last = locked.state.high_watermark() - 1;
-  const auto epoch = locked.log->epochs().epoch_at(last);
-  return epoch ? log_position(partition_.topic_id(), *epoch, last) : base::Bytes();
+  const ProducerEntry* entry = locked.log->producers().find(producer_id);
+  return entry != nullptr ? position_at(locked, locked.state.high_watermark() - 1, *entry)
+                          : base::Bytes();
 }
 
 std::optional<ProducerEntry> PartitionTxns::find_hanging(base::ProducerId producer_id,
@@ -101,11 +108,9 @@ std::optional<ProducerEntry> PartitionTxns::find_hanging(base::ProducerId produc
   if (entry == nullptr || !entry->current_txn_first_offset || entry->producer_epoch > epoch ||
       is_open_in_leadership(locked, producer_id, entry->producer_epoch))
     return std::nullopt;
-  const base::Offset last = last_offset_in_transaction(*entry);
-  const auto written_in = locked.log->epochs().epoch_at(last);
   const bool has_ended =
       entry->producer_epoch < epoch ||
-      (written_in && is_before(log_position(partition_.topic_id(), *written_in, last), last_abort));
+      is_before(position_at(locked, last_offset_in_transaction(*entry), *entry), last_abort);
   return has_ended ? std::optional(*entry) : std::nullopt;
 }
 

@@ -36,7 +36,7 @@ class PartitionTxns {
   // A transaction of the producer is open here in this epoch, and this leader has written to it.
   bool has_open_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch);
   // Returns the log_position() of the last committed record, or nothing unless it leads.
-  base::Bytes committed_position();
+  base::Bytes committed_position(base::ProducerId producer_id);
   // Returns the producer's entry if its open transaction has lost its marker. The coordinator has
   // ended all transactions before `epoch`, and all before the position `last_abort`.
   std::optional<ProducerEntry> find_hanging(base::ProducerId producer_id, base::ProducerEpoch epoch,

@@ -6,8 +6,9 @@
 namespace broker {
 namespace {
 
-base::Bytes position(std::uint64_t topic, std::int32_t epoch, std::int64_t offset) {
-  return log_position({.high = topic}, base::LeaderEpoch(epoch), base::Offset(offset));
+base::Bytes position(std::uint64_t topic, std::int32_t epoch, std::int64_t offset,
+                     std::int32_t sequence = -1) {
+  return log_position({.high = topic}, base::LeaderEpoch(epoch), base::Offset(offset), sequence);
 }
 
 // Goal: a later leader's record comes later, even at a lower offset.
@@ -16,6 +17,15 @@ TEST(LogPosition, OrdersByLeaderEpochAndThenByOffset) {
   EXPECT_TRUE(is_before(position(1, 127, 900), position(1, 128, 5)));
   EXPECT_FALSE(is_before(position(1, 3, 5), position(1, 2, 900)));
   EXPECT_FALSE(is_before(position(1, 2, 5), position(1, 2, 5)));
+}
+
+// Goal: a later record never counts as earlier because restored controllers have lowered the epoch.
+TEST(LogPosition, NeedsTheSequenceToAgree) {
+  EXPECT_TRUE(is_before(position(1, 2, 4, 7), position(1, 12, 9, 7)));
+  EXPECT_TRUE(is_before(position(1, 2, 4, INT32_MAX), position(1, 12, 9, 0)));
+  EXPECT_FALSE(is_before(position(1, 2, 4, 8), position(1, 12, 9, 7)));
+  EXPECT_FALSE(is_before(position(1, 2, 4, 0), position(1, 12, 9, INT32_MAX)));
+  EXPECT_FALSE(is_before(position(1, 2, 4, 0), position(1, 12, 9, -1)));
 }
 
 // Goal: a topic that was created again owes nothing to the aborts in its predecessor.
