@@ -126,7 +126,12 @@ void PartitionCopier::report_unclean_election(const TierState& state) {
   if (is_new && state.is_tiered && !partition_->is_mirror()) {
     const auto before =
         partition_->end_of_epoch((was_elected_uncleanly_ ? epoch_ : unclean_epoch_) - 1);
-    losses_.record_unclean_election(unclean_epoch_, before ? before->start : state.end);
+    const base::Offset end = before ? before->start : state.end;
+    // An open transaction may have lost its commit.
+    const auto from = partition_->try_log([end](const Log& log) {
+      return std::min(end, log.producers().first_unstable_offset().value_or(end));
+    });
+    losses_.record_unclean_election(unclean_epoch_, from.value_or(end));
   }
   was_elected_uncleanly_ = false;
   unclean_epoch_ = base::LeaderEpoch(0);

@@ -65,6 +65,8 @@ class TieredUnclean : private TieredCluster {
     read_all(topic_, true);
     expect(watch.image().losses().size() == (was_open ? 2 : 1),
            "the losses are not those of the election and of the open transaction");
+    for (const auto& [id, loss] : watch.image().losses())
+      expect(!was_open || loss->start < end, "a loss does not name the open transaction");
   }
 
  private:
