@@ -7,6 +7,7 @@
 #include "broker/coordination/producer_ids.h"
 #include "broker/coordination/shard_impl.h"
 #include "broker/hosting/hosting.h"
+#include "broker/membership/loss_reports.h"
 #include "common/record/builder.h"
 
 namespace broker {
@@ -33,6 +34,19 @@ bool may_lack_decisions(const meta::Image& image, Partition& partition) {
     return log.epochs().epoch_at(log.end_offset() - 1) < state->unclean_leader_epoch;
   };
   return state->unclean_leader_epoch.value() > 0 && partition.try_log(is_older).value_or(false);
+}
+
+meta::Loss lost_decisions(Partition& partition) {
+  const Partition::Bounds bounds = partition.bounds();
+  return {.kind = meta::LossKind::kUnclean,
+          .topic = partition.topic(),
+          .topic_id = partition.topic_id(),
+          .partition = partition.index(),
+          .start = bounds.end,
+          .message = "In leader epoch " + std::to_string(bounds.leader_epoch.value()) +
+                     ", a transaction coordinator may lack its last decisions, so it has fenced "
+                     "its producers. "
+                     "Restart them, check their last transactions, and look for hanging ones."};
 }
 
 }  // namespace
@@ -117,8 +131,10 @@ void TxnShard::begin(txn::Output& out) {
         self->take(std::move(written));
       });
   core()->finish_replay(executor_.now(), node_.clock.wall_ms(), out);
-  if (may_lack_decisions(*node_.image(), *partition_))
-    core()->abort_ongoing(node_.clock.wall_ms(), out);
+  if (!core()->transactions().empty() && may_lack_decisions(*node_.image(), *partition_)) {
+    node_.loss_reports->record(lost_decisions(*partition_));
+    core()->fence_all(node_.clock.wall_ms(), out);
+  }
   // A log from another cluster has producer IDs that this cluster must not hand out again.
   base::ProducerId largest(-1);
   const std::int64_t next = node_.image()->next_producer_id();

@@ -210,15 +210,12 @@ void TxnCoordinator::on_markers_written(OrderNumber number, const std::string& i
   if (!written.empty()) {
     written.merge(next.last_aborts);
     next.last_aborts = std::move(written);
-    // Without room for the positions, the producer needs a new epoch, as after a timeout. One that
-    // is beyond the last epoch has been fenced already.
+    // Without room for the positions, the producer needs a new epoch.
     const bool has_grown = next.kept_bytes() > current->kept_bytes();
-    if (!fits(next) || (has_grown && id_bytes_ > config_.id_bytes_max)) {
-      next.last_aborts.clear();
-      if (next.epoch <= kLastEpoch)
-        next.last_epoch = std::exchange(next.epoch, next.epoch + std::int16_t{1});
-    }
+    if (!fits(next) || (has_grown && id_bytes_ > config_.id_bytes_max))
+      next.skips_epochs_when_complete = true;
   }
+  if (std::exchange(next.skips_epochs_when_complete, false)) next.skip_epochs();
   save(std::move(next), wall_ms, out);
 }
 

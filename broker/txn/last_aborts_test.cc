@@ -53,18 +53,24 @@ TEST(LastAborts, GiveWayToANewEpochAtALimit) {
 }
 
 // Goal: a coordinator that may have lost decisions keeps those that it has, and makes no commit.
-TEST(LastAborts, AnUncleanCoordinatorAbortsWhatIsOngoing) {
+TEST(LastAborts, AnUncleanCoordinatorFencesAllProducers) {
   Bench bench;
   const Producer ongoing = bench.init("x").producer;
   const Producer prepared = bench.init("y").producer;
   ASSERT_EQ(bench.add("x", ongoing), ErrorCode::kNone);
   ASSERT_EQ(bench.add("y", prepared), ErrorCode::kNone);
   ASSERT_EQ(bench.end("y", prepared, true).error, ErrorCode::kNone);
-  Output out;
-  bench.shard->abort_ongoing(bench.wall(), out);
+  const Producer idle = bench.init("z").producer;
+  bench.fence_all();
   EXPECT_TRUE(bench.find("x")->is(State::kPrepareAbort));
   EXPECT_TRUE(bench.find("y")->is(State::kPrepareCommit));
   EXPECT_EQ(bench.end("x", ongoing, true).error, ErrorCode::kProducerFenced);
+  bench.write_markers();
+  EXPECT_EQ(bench.add("y", prepared), ErrorCode::kProducerFenced);
+  EXPECT_EQ(bench.add("z", idle), ErrorCode::kProducerFenced);
+  EXPECT_EQ(bench.add("z", producer(idle.id.value(), 1)), ErrorCode::kProducerFenced);
+  EXPECT_EQ(bench.add("y", bench.init("y", prepared).producer), ErrorCode::kNone);
+  EXPECT_EQ(bench.init("z").producer.id, idle.id);
 }
 
 }  // namespace

@@ -65,6 +65,12 @@ class Bench : public CoordinatorBench<TxnCoordinator, Output> {
     }
   }
 
+  void fence_all() {
+    Output out;
+    shard->fence_all(wall(), out);
+    take(std::move(out));
+  }
+
   void give_id(std::variant<base::ProducerId, ErrorCode> id) {
     Output out;
     shard->give_producer_id(id, now, wall(), out);

@@ -48,12 +48,6 @@ void TxnCoordinator::abort_timed_out(base::Instant now, base::WallMs wall_ms, Ou
   }
 }
 
-void TxnCoordinator::abort_ongoing(base::WallMs wall_ms, Output& out) {
-  for (const auto& [id, each] : transactions_) {
-    if (each.is(State::kOngoing)) fence(each, each.epoch, wall_ms, out);
-  }
-}
-
 void TxnCoordinator::expire_ids(base::WallMs wall_ms, Output& out) {
   const auto after = std::chrono::duration_cast<std::chrono::milliseconds>(config_.expiration);
   std::vector<Record> records;

@@ -1,6 +1,8 @@
 #include "broker/txn/transaction.h"
 
+#include <algorithm>
 #include <array>
+#include <utility>
 
 namespace broker::txn {
 namespace {
@@ -22,6 +24,14 @@ std::optional<State> state_of(std::string_view name) {
 base::Bytes last_abort_in(const LastAborts& aborts, const TopicPartition& at) {
   const auto found = aborts.find(at);
   return found != aborts.end() ? found->second : base::Bytes();
+}
+
+void Transaction::skip_epochs() {
+  // The producer keeps its ID for the remaining epochs, so leaders find its hanging transactions.
+  constexpr base::ProducerEpoch kLateEpoch{32'000};
+  last_aborts.clear();
+  if (epoch <= kLastEpoch)
+    last_epoch = std::exchange(epoch, std::max(epoch + std::int16_t{1}, kLateEpoch));
 }
 
 std::size_t Transaction::kept_bytes() const {

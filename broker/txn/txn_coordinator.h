@@ -160,8 +160,8 @@ class TxnCoordinator {
   // ---- loading: records in log order, then finish_replay once, then everything else.
   void replay(base::BytesView key, std::optional<base::BytesView> value);
   void finish_replay(base::Instant now, base::WallMs wall_ms, Output& out);
-  // Aborts them as a timeout would, because the log may have lost the records of their ends.
-  void abort_ongoing(base::WallMs wall_ms, Output& out);
+  // Fences every producer and aborts what is ongoing, because the log may have lost its end.
+  void fence_all(base::WallMs wall_ms, Output& out);
   std::uint64_t malformed_records() const { return malformed_records_; }
   std::uint64_t later_records() const { return later_records_; }
 

@@ -117,7 +117,6 @@ def lost_abort_is_not_committed(case: str, sites: TieredSites) -> None:
     if case == "a snapshot before the commit":
         producer.commit_transaction(WAIT)
     elif case == "an unclean coordinator":
-        topics = []  # The coordinator aborts the transaction itself, and fences the producer.
         with contextlib.suppress(KafkaException):
             write("fenced", "events")
             producer.commit_transaction(WAIT)
@@ -128,7 +127,7 @@ def lost_abort_is_not_committed(case: str, sites: TieredSites) -> None:
     until_equal("the committed records", WAIT, lambda: consume(commands, "events"), "new\n")
     equal(output(commands, "consume", "input", "-g", "job", "-e"), "unread\n", "what the group reads")
     until_equal("the losses", WAIT,
-                lambda: sorted(loss["topic"] for loss in reported(commands, kind="aborted")), topics)
+                lambda: sorted(loss["topic"] for loss in reported(commands)), sorted(topics))
 
 
 def run_transactions(suite: Suite, sites: TieredSites) -> None:
