@@ -107,7 +107,8 @@ io::Task<Tiers> describe_tiers(Client& client, Leaders leaders, base::Duration t
 io::Task<void> add_tier_findings(Client& client, Health& health, base::Duration timeout) {
   const auto any = decode<TiersResponse>(
       co_await send(client, message(Target::any(), TiersRequest()), end_of(client, timeout)));
-  if (!any || !any->has_bucket) co_return;
+  // Until an upgrade is finalized, only the brokers know their losses.
+  if (!any || (!any->has_bucket && !any->keeps_losses)) co_return;
   const auto metadata = co_await fetch_metadata(client, std::vector<std::string>(), timeout);
   if (!metadata) co_return;
   std::vector<Message> messages;
@@ -137,7 +138,7 @@ io::Task<void> add_tier_findings(Client& client, Health& health, base::Duration 
     health.add(std::move(finding));
   }
   // The controller says whether a broker is down. This one may only be out of the caller's reach.
-  if (gap) {
+  if (gap && any->has_bucket) {
     health.add({.kind = "tier-unknown",
                 .bad = false,
                 .message = "It is unknown whether all brokers can use the bucket: " + gap->what});

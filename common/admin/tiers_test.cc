@@ -72,6 +72,12 @@ TEST_F(AdminTiers, ClusterWithoutBucketIsAskedOnce) {
   EXPECT_EQ(request_count, 1);
 }
 
+TEST_F(AdminTiers, LossBeforeTheUpgradeIsFinalizedNeedsNoBucket) {
+  answer(one, {.keeps_losses = true});
+  answer(two, {.problems = {{"records-lost"}}, .keeps_losses = true});
+  EXPECT_THAT(examine().findings, ElementsAre(Field(&Finding::kind, "records-lost")));
+}
+
 TEST_F(AdminTiers, ProblemOfSeveralBrokersIsOneFinding) {
   answer(one, {.has_bucket = true, .problems = {{"tier-failing", "It is down.", 3, {{"u", 1}}}}});
   answer(two, {.has_bucket = true,

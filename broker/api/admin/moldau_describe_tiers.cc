@@ -152,7 +152,8 @@ void moldau_describe_tiers(Context& context, const wire::MoldauDescribeTiersRequ
                            Reply<wire::MoldauDescribeTiersResponse> reply) {
   Tiering* tiering = context.node.tiering;
   const auto table = context.node.partitions->snapshot();
-  TiersResponse response{.has_bucket = tiering != nullptr};
+  TiersResponse response{.has_bucket = tiering != nullptr,
+                         .keeps_losses = context.node.image()->level() < base::kLossLevel};
   for (const auto& topic : request.topics) {
     auto& out_topic = response.topics.emplace_back();
     out_topic.name = topic.name;
