@@ -67,21 +67,24 @@ bool abort_hanging_transaction(Node& node, Partition& partition, const txn::Prod
   // A restarted leader may still hand over to a replica that has the marker.
   if (partition.bounds().awaits_comparison) return true;
   const base::Offset first = *open->current_txn_first_offset;
-  const bool is_recorded = node.loss_reports->record_as_leader(
-      {.kind = meta::LossKind::kAborted,
-       .topic = partition.topic(),
-       .topic_id = partition.topic_id(),
-       .partition = partition.index(),
-       .start = first,
-       .end = std::max(first, open->last_data_offset()) + 1,
-       .message =
-           "A transaction among these records has lost its marker, as in an unclean election or a "
-           "return to snapshots. Its outcome is unknown, so it is aborted."});
-  if (!is_recorded && !MUTANT("txn-aborts-before-its-report")) return true;
+  meta::Loss loss{
+      .kind = meta::LossKind::kAborted,
+      .topic = partition.topic(),
+      .topic_id = partition.topic_id(),
+      .partition = partition.index(),
+      .start = first,
+      .end = std::max(first, open->last_data_offset()) + 1,
+      .message =
+          "A transaction among these records has lost its marker, as in an unclean election or a "
+          "return to snapshots. Its outcome is unknown, so it is aborted."};
+  if (!node.loss_reports->record_as_leader(loss) && !MUTANT("txn-aborts-before-its-report"))
+    return true;
   append_marker(node, {partition.topic(), partition.index()}, &partition,
                 {.producer = {producer.id, open->producer_epoch},
                  .coordinator_epoch = std::max(open->coordinator_epoch, 0)},
-                back, [](ErrorCode) {});
+                back, [&node, loss = std::move(loss)](ErrorCode error) {
+                  if (error == ErrorCode::kNone) node.loss_reports->record(loss);
+                });
   return true;
 }
 
@@ -236,9 +239,12 @@ void MarkerSender::on_result(txn::OrderNumber number, const txn::TopicPartition&
                      {"partition", at.topic + "-" + std::to_string(at.partition)},
                      {"error", std::string(wire::name(error))}});
   }
-  // Every error is tried again, if only until the metadata says that somebody else coordinates:
+  // A partition with a later producer epoch has no records that this marker could end. Every other
+  // error is tried again, if only until the metadata says that somebody else coordinates:
   // a transaction without its end would hold up its readers for ever.
-  if (error != ErrorCode::kNone && !MUTANT("txn-ignores-marker-errors")) return retry_later();
+  if (error != ErrorCode::kNone && error != ErrorCode::kInvalidProducerEpoch &&
+      !MUTANT("txn-ignores-marker-errors"))
+    return retry_later();
   order.missing.erase(at);
   if (!result.last_abort.empty()) order.written[at] = std::move(result.last_abort);
   finish_if_done(number);

@@ -1,6 +1,7 @@
 #include "broker/coordination/txn_shard.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "broker/coordination/core/byte_limit.h"
@@ -24,29 +25,31 @@ constexpr milliseconds kCommitTimeout{15'000};
 // Each partition keeps this many idle IDs. For fifty partitions, that is a few megabytes.
 constexpr std::size_t kIdleIdsKept = 200;
 
-// Returns whether nothing was written since an unclean election. A log that is not synced has one
+// Returns a loss if nothing was written since an unclean election. A log that is not synced has one
 // after every crash of its last replica, which usually loses nothing.
-bool may_lack_decisions(const meta::Image& image, Partition& partition) {
+std::optional<meta::Loss> find_lost_decisions(const meta::Image& image, Partition& partition) {
   const meta::Partition* state = image.partition(partition.topic(), partition.index());
-  if (state == nullptr || partition.config()->durability != config::Durability::kFsync)
-    return false;
+  if (state == nullptr || state->unclean_leader_epoch.value() == 0 ||
+      partition.config()->durability != config::Durability::kFsync)
+    return std::nullopt;
+  const base::LeaderEpoch unclean = state->unclean_leader_epoch;
+  // An empty log stays empty, so only the elected leader reports it.
   const auto is_older = [&](const Log& log) {
-    return log.epochs().epoch_at(log.end_offset() - 1) < state->unclean_leader_epoch;
+    const auto last = log.epochs().epoch_at(log.end_offset() - 1);
+    return last ? *last < unclean : state->leader_epoch == unclean;
   };
-  return state->unclean_leader_epoch.value() > 0 && partition.try_log(is_older).value_or(false);
-}
-
-meta::Loss lost_decisions(Partition& partition) {
-  const Partition::Bounds bounds = partition.bounds();
-  return {.kind = meta::LossKind::kUnclean,
-          .topic = partition.topic(),
-          .topic_id = partition.topic_id(),
-          .partition = partition.index(),
-          .start = bounds.end,
-          .message = "In leader epoch " + std::to_string(bounds.leader_epoch.value()) +
-                     ", a transaction coordinator may lack its last decisions, so it has fenced "
-                     "its producers. "
-                     "Restart them, check their last transactions, and look for hanging ones."};
+  if (!partition.try_log(is_older).value_or(false)) return std::nullopt;
+  return meta::Loss{
+      .kind = meta::LossKind::kUnclean,
+      .topic = partition.topic(),
+      .topic_id = partition.topic_id(),
+      .partition = partition.index(),
+      .start = partition.bounds().end,
+      .message =
+          "In leader epoch " + std::to_string(unclean.value()) +
+          ", a transaction coordinator may lack its last decisions, so it has fenced its "
+          "producers. "
+          "Restart them, and abort the transactions that `kafka-transactions find-hanging` lists."};
 }
 
 }  // namespace
@@ -130,11 +133,11 @@ void TxnShard::begin(txn::Output& out) {
                                          written);
         self->take(std::move(written));
       });
-  core()->finish_replay(executor_.now(), node_.clock.wall_ms(), out);
-  if (!core()->transactions().empty() && may_lack_decisions(*node_.image(), *partition_)) {
-    node_.loss_reports->record(lost_decisions(*partition_));
-    core()->fence_all(node_.clock.wall_ms(), out);
+  if (auto loss = find_lost_decisions(*node_.image(), *partition_)) {
+    node_.loss_reports->record(std::move(*loss));
+    core()->set_unclean();
   }
+  core()->finish_replay(executor_.now(), node_.clock.wall_ms(), out);
   // A log from another cluster has producer IDs that this cluster must not hand out again.
   base::ProducerId largest(-1);
   const std::int64_t next = node_.image()->next_producer_id();

@@ -55,8 +55,7 @@ bool LossReports::is_acknowledged(const meta::Loss& loss) {
 
 bool LossReports::record_as_leader(meta::Loss loss) {
   const meta::ImagePtr image = services_.image();
-  if (image->level() < base::kLossLevel || meta::find_loss(*image, loss) != nullptr)
-    return record(std::move(loss));
+  if (image->level() < base::kLossLevel || meta::find_loss(*image, loss) != nullptr) return true;
   const base::Lock lock(mutex_);
   if (as_leader_.size() >= kLossesPerRequest ||
       std::ranges::any_of(as_leader_, [&](const auto& each) { return each.covers(loss); }))

@@ -39,6 +39,7 @@ class LossReports {
   // Does the same, and returns whether somebody has acknowledged the loss.
   bool is_acknowledged(const meta::Loss& loss);
   // Works like record(), but drops the loss if another broker turns out to lead the partition.
+  // Below base::kLossLevel it only returns true, so call record() once the change is committed.
   bool record_as_leader(meta::Loss loss);
   // Withdraws the partition's gaps that `is_closed` selects, even if they are acknowledged.
   void close_gaps(const base::Uuid& topic_id, std::int32_t partition,

@@ -115,7 +115,7 @@ TEST_F(InheritedProducers, StayAbortedAfterAnOlderMarker) {
 TEST_F(InheritedProducers, HangOnlyIfTheirMarkerIsLost) {
   ASSERT_EQ(write(5, 0), kNone);
   replicate();
-  EXPECT_FALSE(is_hanging(6));
+  EXPECT_TRUE(is_hanging(6)) << "the coordinator may have lost the transaction";
   elect_and_open(1);
   for (int repeat = 0; repeat < 5; ++repeat) ASSERT_EQ(mark(5, 3), kNone);
   world.run_for(std::chrono::seconds(1));

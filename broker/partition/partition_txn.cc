@@ -105,12 +105,12 @@ std::optional<ProducerEntry> PartitionTxns::find_hanging(base::ProducerId produc
   LockedPartition locked(partition_);
   if (locked.state.as<ReplicaState::Leading>() == nullptr) return std::nullopt;
   const ProducerEntry* entry = locked.log->producers().find(producer_id);
-  if (entry == nullptr || !entry->current_txn_first_offset || entry->producer_epoch > epoch ||
-      is_open_in_leadership(locked, producer_id, entry->producer_epoch))
+  if (entry == nullptr || !entry->current_txn_first_offset || entry->producer_epoch > epoch)
     return std::nullopt;
   const bool has_ended =
       entry->producer_epoch < epoch ||
-      is_before(position_at(locked, last_offset_in_transaction(*entry), *entry), last_abort);
+      (!is_open_in_leadership(locked, producer_id, epoch) &&
+       is_before(position_at(locked, last_offset_in_transaction(*entry), *entry), last_abort));
   return has_ended ? std::optional(*entry) : std::nullopt;
 }
 

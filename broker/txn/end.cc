@@ -175,6 +175,17 @@ void TxnCoordinator::prepare(Transaction next, bool commit, base::WallMs wall_ms
   order_markers(*find(id), out);
 }
 
+// The partitions may have later transactions of the producer, in any epoch. Only a commit marker of
+// version 2 cannot end one of those. Leaders report what the other markers abort.
+void TxnCoordinator::retire(Transaction next, base::WallMs wall_ms, Output& out) {
+  const bool commits =
+      next.is(State::kPrepareCommit) && next.client_version >= kEpochPerTransaction;
+  next.retires_producer = commits;
+  if (!commits) next.retire_producer();
+  if (next.is_open()) return prepare(std::move(next), commits, wall_ms, out);
+  save(std::move(next), wall_ms, out);
+}
+
 // Once the preparation is durable: from then on there is no other outcome.
 void TxnCoordinator::order_markers(Transaction& transaction, Output& out) {
   last_order_ = last_order_ + 1;
@@ -210,12 +221,11 @@ void TxnCoordinator::on_markers_written(OrderNumber number, const std::string& i
   if (!written.empty()) {
     written.merge(next.last_aborts);
     next.last_aborts = std::move(written);
-    // Without room for the positions, the producer needs a new epoch.
+    // Without room for the positions, the producer needs a new ID.
     const bool has_grown = next.kept_bytes() > current->kept_bytes();
-    if (!fits(next) || (has_grown && id_bytes_ > config_.id_bytes_max))
-      next.skips_epochs_when_complete = true;
+    if (!fits(next) || (has_grown && id_bytes_ > config_.id_bytes_max)) next.retire_producer();
   }
-  if (std::exchange(next.skips_epochs_when_complete, false)) next.skip_epochs();
+  if (next.retires_producer) next.retire_producer();
   save(std::move(next), wall_ms, out);
 }
 

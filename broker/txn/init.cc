@@ -118,18 +118,4 @@ void TxnCoordinator::fence(const Transaction& current, base::ProducerEpoch may_g
   prepare(std::move(next), false, wall_ms, out);
 }
 
-void TxnCoordinator::fence_all(base::WallMs wall_ms, Output& out) {
-  for (auto& [id, each] : transactions_) {
-    each.skips_epochs_when_complete = each.is_preparing();
-    if (each.is_preparing()) continue;
-    Transaction next = each;
-    next.skip_epochs();
-    if (next.is(State::kOngoing)) {
-      prepare(std::move(next), false, wall_ms, out);
-    } else {
-      save(std::move(next), wall_ms, out);
-    }
-  }
-}
-
 }  // namespace broker::txn

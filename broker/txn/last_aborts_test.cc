@@ -1,6 +1,9 @@
 // What the coordinator does so that no commit includes a transaction whose abort a log has lost.
 #include <gtest/gtest.h>
 
+#include <map>
+#include <string>
+
 #include "broker/txn/test_bench.h"
 
 namespace broker::txn::testing {
@@ -40,7 +43,7 @@ TEST(LastAborts, LastAsLongAsTheEpoch) {
 }
 
 // Goal: the positions are bounded, and a producer never goes on in its epoch without them.
-TEST(LastAborts, GiveWayToANewEpochAtALimit) {
+TEST(LastAborts, GiveWayToANewProducerIdAtALimit) {
   for (const Config& config : {Config{.batch_bytes_max = 1000}, Config{.id_bytes_max = 500}}) {
     Bench bench(config);
     const Producer owner = bench.init("x").producer;
@@ -52,25 +55,31 @@ TEST(LastAborts, GiveWayToANewEpochAtALimit) {
   }
 }
 
-// Goal: a coordinator that may have lost decisions keeps those that it has, and makes no commit.
-TEST(LastAborts, AnUncleanCoordinatorFencesAllProducers) {
+// Goal: a coordinator that may have lost decisions sends no marker that could commit a later
+// transaction, and never uses a producer's ID again. Its successor completes that work.
+TEST(LastAborts, AnUncleanCoordinatorRetiresAllProducers) {
   Bench bench;
-  const Producer ongoing = bench.init("x").producer;
-  const Producer prepared = bench.init("y").producer;
-  ASSERT_EQ(bench.add("x", ongoing), ErrorCode::kNone);
-  ASSERT_EQ(bench.add("y", prepared), ErrorCode::kNone);
-  ASSERT_EQ(bench.end("y", prepared, true).error, ErrorCode::kNone);
-  const Producer idle = bench.init("z").producer;
-  bench.fence_all();
-  EXPECT_TRUE(bench.find("x")->is(State::kPrepareAbort));
-  EXPECT_TRUE(bench.find("y")->is(State::kPrepareCommit));
-  EXPECT_EQ(bench.end("x", ongoing, true).error, ErrorCode::kProducerFenced);
+  std::map<std::string, Producer> owners;
+  for (const std::string id : {"idle", "ongoing", "version 1", "version 2"}) {
+    owners[id] = bench.init(id).producer;
+    if (id != "idle") bench.add(id, owners[id]);
+  }
+  bench.end("version 1", owners["version 1"], true);
+  owners["version 2"] = bench.end("version 2", owners["version 2"], true, 2).producer;
+  bench.now += 1h;
+  for (const bool is_unclean : {true, false}) {
+    bench.restart(is_unclean);
+    ASSERT_EQ(bench.orders.size(), 3U);
+    for (const MarkerOrder& order : bench.orders) {
+      EXPECT_EQ(order.commit, order.id == "version 2");
+      EXPECT_EQ(order.producer.epoch.value(), order.commit ? 1 : 32'767);
+    }
+  }
   bench.write_markers();
-  EXPECT_EQ(bench.add("y", prepared), ErrorCode::kProducerFenced);
-  EXPECT_EQ(bench.add("z", idle), ErrorCode::kProducerFenced);
-  EXPECT_EQ(bench.add("z", producer(idle.id.value(), 1)), ErrorCode::kProducerFenced);
-  EXPECT_EQ(bench.add("y", bench.init("y", prepared).producer), ErrorCode::kNone);
-  EXPECT_EQ(bench.init("z").producer.id, idle.id);
+  for (const auto& [id, owner] : owners) {
+    EXPECT_EQ(bench.add(id, owner), ErrorCode::kProducerFenced) << id;
+    EXPECT_GT(bench.init(id).producer.id, owner.id) << id;
+  }
 }
 
 }  // namespace

@@ -43,7 +43,8 @@ std::optional<Transaction> load(const std::string& id, const wire::TransactionLo
                   .partitions = {},
                   .started_ms = saved.transaction_start_timestamp_ms,
                   .updated_ms = saved.transaction_last_update_timestamp_ms,
-                  .client_version = saved.client_transaction_version};
+                  .client_version = saved.client_transaction_version,
+                  .retires_producer = saved.moldau_retires_producer};
   if (saved.transaction_partitions) {
     for (const auto& topic : *saved.transaction_partitions) {
       for (const std::int32_t partition : topic.partition_ids) {
@@ -70,7 +71,8 @@ Record encode_transaction(const Transaction& transaction) {
                                   .transaction_partitions = std::nullopt,
                                   .transaction_last_update_timestamp_ms = transaction.updated_ms,
                                   .transaction_start_timestamp_ms = transaction.started_ms,
-                                  .client_transaction_version = transaction.client_version};
+                                  .client_transaction_version = transaction.client_version,
+                                  .moldau_retires_producer = transaction.retires_producer};
   // As Kafka has it: none at all in Empty, a list, maybe an empty one, in every other state.
   if (!transaction.is(State::kEmpty)) {
     auto& topics = saved.transaction_partitions.emplace();

@@ -21,8 +21,9 @@ class Bench : public CoordinatorBench<TxnCoordinator, Output> {
   explicit Bench(Config config = {}) : config_(config) { restart(); }
 
   // A new shard that knows only what is committed.
-  void restart() {
+  void restart(bool is_unclean = false) {
     shard.emplace(config_);
+    if (is_unclean) shard->set_unclean();
     orders.clear();
     load();
   }
@@ -63,12 +64,6 @@ class Bench : public CoordinatorBench<TxnCoordinator, Output> {
       shard->on_markers_written(order.number, order.id, written, wall(), out);
       take(std::move(out));
     }
-  }
-
-  void fence_all() {
-    Output out;
-    shard->fence_all(wall(), out);
-    take(std::move(out));
   }
 
   void give_id(std::variant<base::ProducerId, ErrorCode> id) {

@@ -1,6 +1,5 @@
 #include "broker/txn/transaction.h"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -26,12 +25,11 @@ base::Bytes last_abort_in(const LastAborts& aborts, const TopicPartition& at) {
   return found != aborts.end() ? found->second : base::Bytes();
 }
 
-void Transaction::skip_epochs() {
-  // The producer keeps its ID for the remaining epochs, so leaders find its hanging transactions.
-  constexpr base::ProducerEpoch kLateEpoch{32'000};
+void Transaction::retire_producer() {
   last_aborts.clear();
-  if (epoch <= kLastEpoch)
-    last_epoch = std::exchange(epoch, std::max(epoch + std::int16_t{1}, kLateEpoch));
+  retires_producer = false;
+  next_producer_id = kNoProducerId;
+  if (epoch <= kLastEpoch) last_epoch = std::exchange(epoch, kLastEpoch + std::int16_t{1});
 }
 
 std::size_t Transaction::kept_bytes() const {
@@ -47,7 +45,8 @@ bool Transaction::same_record(const Transaction& other) const {
          next_producer_id == other.next_producer_id && epoch == other.epoch &&
          timeout_ms == other.timeout_ms && partitions == other.partitions &&
          started_ms == other.started_ms && updated_ms == other.updated_ms &&
-         client_version == other.client_version && last_aborts == other.last_aborts;
+         client_version == other.client_version && last_aborts == other.last_aborts &&
+         retires_producer == other.retires_producer;
 }
 
 }  // namespace broker::txn

@@ -64,21 +64,21 @@ struct Transaction {
   base::WallMs updated_ms = 0;
   std::int16_t client_version = 0;  // transaction version by which it was last moved
   LastAborts last_aborts;           // These are the aborts of the present epoch.
+  bool retires_producer = false;    // retire_producer() follows once the markers are written.
 
   // Not in the log.
   std::optional<base::Instant> started_at;    // by the clock that does not jump
   base::ProducerEpoch last_epoch = kNoEpoch;  // the one before, while its owner may retry
   AppendNumber last_append{};                 // the last one that speaks of this id
   OrderNumber order{};                        // of the markers being written; 0: none
-  bool skips_epochs_when_complete = false;
 
   bool is(State s) const { return state == s; }
   bool is_preparing() const { return is(State::kPrepareCommit) || is(State::kPrepareAbort); }
   bool is_open() const { return is(State::kOngoing) || is_preparing(); }
   bool is_complete() const { return is(State::kCompleteCommit) || is(State::kCompleteAbort); }
   bool epoch_exhausted() const { return epoch >= kLastEpoch; }
-  // Fences the producer, even if it has an epoch that the log has lost. It may initialize again.
-  void skip_epochs();
+  // Uses up the producer's epochs. That fences all of them, and the next owner gets another ID.
+  void retire_producer();
   // Returns what counts against Config::id_bytes_max.
   std::size_t kept_bytes() const;
   // What a restart would find.

@@ -37,7 +37,11 @@ void TxnCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Outp
   for (auto& [id_, transaction] : transactions_) {
     id_bytes_ += transaction.kept_bytes();
     if (transaction.is_open()) ++open_count_;
-    if (transaction.is_preparing()) order_markers(transaction, out);
+    if (is_unclean_) {
+      retire(transaction, wall_ms, out);
+    } else if (transaction.is_preparing()) {
+      order_markers(transaction, out);
+    }
   }
   next_timeout_check_ = now + config_.timeout_check;
   next_expiration_check_ = now + config_.expiration_check;

@@ -159,9 +159,9 @@ class TxnCoordinator {
 
   // ---- loading: records in log order, then finish_replay once, then everything else.
   void replay(base::BytesView key, std::optional<base::BytesView> value);
+  // The log may have lost its end, so finish_replay() retires every producer.
+  void set_unclean() { is_unclean_ = true; }
   void finish_replay(base::Instant now, base::WallMs wall_ms, Output& out);
-  // Fences every producer and aborts what is ongoing, because the log may have lost its end.
-  void fence_all(base::WallMs wall_ms, Output& out);
   std::uint64_t malformed_records() const { return malformed_records_; }
   std::uint64_t later_records() const { return later_records_; }
 
@@ -224,6 +224,7 @@ class TxnCoordinator {
   // end.cc
   wire::ErrorCode check_end(const EndTransaction& request, const Transaction& current) const;
   void prepare(Transaction next, bool commit, base::WallMs wall_ms, Output& out);
+  void retire(Transaction next, base::WallMs wall_ms, Output& out);
   void order_markers(Transaction& transaction, Output& out);
   // timers.cc
   void abort_timed_out(base::Instant now, base::WallMs wall_ms, Output& out);
@@ -240,6 +241,7 @@ class TxnCoordinator {
   std::deque<WaitingForId> waiting_for_id_;
   std::optional<base::ProducerId> spare_id_;
   bool id_asked_ = false;
+  bool is_unclean_ = false;
   base::Instant next_timeout_check_{};
   base::Instant next_expiration_check_{};
   std::size_t open_count_ = 0;

@@ -45,13 +45,22 @@ class TieredUnclean : private TieredCluster {
     outdated.start();
     if (!await("the replica opening", [&] { return replica_on(outdated, topic_) != nullptr; }))
       return;
+    go_on_with(outdated, random.chance(1, 3));
+  }
+
+ private:
+  void go_on_with(BrokerMachine& outdated, bool has_unclean_coordinator) {
     const bool was_open = has_open_transaction(outdated);
     alter(topic_, {{"unclean.leader.election.enable", "true"}});
+    if (has_unclean_coordinator) {
+      alter(state_topic_, {{"unclean.leader.election.enable", "true"}});
+      await("the coordinator's election", [this] { return leader_of(state_topic_) != nullptr; });
+    }
     await("the election", [this] { return leader_of(topic_) != nullptr; });
     start_all();
     settle(topic_);
     // Without the controller nothing can be reported, so nothing may be given up.
-    const bool loses_controller = was_open && writer_->keeps_epoch;
+    const bool loses_controller = was_open && writer_->keeps_epoch && !has_unclean_coordinator;
     const base::Offset end = replica_on(outdated, topic_)->bounds().end;
     if (loses_controller) cluster.controllers[0]->crash(false);
     writer_->resume();
@@ -63,13 +72,16 @@ class TieredUnclean : private TieredCluster {
     }
     await("the producer finishing", [this] { return writer_->is_done(); });
     read_all(topic_, true);
-    expect(watch.image().losses().size() == (was_open ? 2 : 1),
+    const meta::Image& image = watch.image();
+    const auto losses = meta::losses_of(image, image.topic(topic_)->id, 0);
+    expect((image.losses().size() > losses.size()) == has_unclean_coordinator,
+           "the coordinator's loss is wrong");
+    expect(losses.size() == (was_open ? 2 : 1),
            "the losses are not those of the election and of the open transaction");
-    for (const auto& [id, loss] : watch.image().losses())
+    for (const meta::Loss* loss : losses)
       expect(!was_open || loss->start < end, "a loss does not name the open transaction");
   }
 
- private:
   bool has_open_transaction(BrokerMachine& broker) const {
     const auto is_open = [](const broker::Log& log) {
       return !log.producers().with_open_transactions().empty();
@@ -78,6 +90,7 @@ class TieredUnclean : private TieredCluster {
   }
 
   const std::string topic_ = "interrupted";
+  const std::string state_topic_ = "__transaction_state";
   std::unique_ptr<TxnWriter> writer_;
 };
 
