@@ -78,6 +78,8 @@ class Shard : public PartitionListener, public std::enable_shared_from_this<Shar
         base::LeaderEpoch leader_epoch);
 
   virtual std::unique_ptr<Core> make_core() = 0;
+  // Returns false if the core, which has replayed the log, must be loaded again later.
+  virtual bool may_begin(Core& /*loaded*/) { return true; }
   // This is called when core() has replayed the whole log and may make decisions.
   virtual void begin(Output& out) = 0;
   virtual void committed(typename Kind::AppendNumber number, Output& out) = 0;

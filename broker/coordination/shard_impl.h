@@ -63,6 +63,8 @@ void Shard<Kind>::on_loaded(Loaded& loaded) {
         {{"partition", partition_->name().to_string()}, {"error", loaded.result.error()}});
     return executor_.timers().set(timer_, executor_.now() + reload_.next());
   }
+  if (!may_begin(*loaded.core))
+    return executor_.timers().set(timer_, executor_.now() + reload_.next());
   core_ = std::move(loaded.core);
   logged_waiting_ = false;
   state_ = State::kServing;

@@ -45,11 +45,11 @@ std::optional<meta::Loss> find_lost_decisions(const meta::Image& image, Partitio
       .topic_id = partition.topic_id(),
       .partition = partition.index(),
       .start = partition.bounds().end,
-      .message =
-          "In leader epoch " + std::to_string(unclean.value()) +
-          ", a transaction coordinator may lack its last decisions, so it has fenced its "
-          "producers. "
-          "Restart them, and abort the transactions that `kafka-transactions find-hanging` lists."};
+      .message = "In leader epoch " + std::to_string(unclean.value()) +
+                 ", a transaction coordinator may lack its last decisions, so it has fenced its "
+                 "producers. "
+                 "Restart them, and abort the transactions that `kafka-transactions find-hanging "
+                 "--max-transaction-timeout 0 --broker-id N` lists for each broker."};
 }
 
 }  // namespace
@@ -119,6 +119,22 @@ std::unique_ptr<txn::TxnCoordinator> TxnShard::make_core() {
   return std::make_unique<txn::TxnCoordinator>(core_config());
 }
 
+// The first write hides an unclean election from later leaders, so the report comes before it.
+bool TxnShard::may_begin(txn::TxnCoordinator& loaded) {
+  const auto loss = find_lost_decisions(*node_.image(), *partition_);
+  if (!loss) return true;
+  if (!node_.loss_reports->record(*loss)) return false;
+  for (const auto& [id, transaction] : loaded.transactions()) {
+    if (!transaction.is_open()) continue;
+    node_.diag.warn("transactions", "a transaction is unfinished after an unclean election",
+                    {{"transactional_id", id},
+                     {"producer_id", std::to_string(transaction.producer_id.value())},
+                     {"state", std::string(name(transaction.state))}});
+  }
+  loaded.set_unclean();
+  return true;
+}
+
 void TxnShard::begin(txn::Output& out) {
   sender_ = std::make_shared<MarkerSender>(
       node_, reactor_, leader_epoch().value(),
@@ -133,10 +149,6 @@ void TxnShard::begin(txn::Output& out) {
                                          written);
         self->take(std::move(written));
       });
-  if (auto loss = find_lost_decisions(*node_.image(), *partition_)) {
-    node_.loss_reports->record(std::move(*loss));
-    core()->set_unclean();
-  }
   core()->finish_replay(executor_.now(), node_.clock.wall_ms(), out);
   // A log from another cluster has producer IDs that this cluster must not hand out again.
   base::ProducerId largest(-1);

@@ -41,6 +41,7 @@ class TxnShard final : public Shard<TxnKind> {
 
  private:
   std::unique_ptr<txn::TxnCoordinator> make_core() override;
+  bool may_begin(txn::TxnCoordinator& loaded) override;
   void begin(txn::Output& out) override;
   void committed(txn::AppendNumber number, txn::Output& out) override;
   void step(txn::Output& out) override;

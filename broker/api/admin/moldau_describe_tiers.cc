@@ -135,7 +135,8 @@ void add_unrecorded_losses(const Node& node, std::vector<TiersResponse::Problem>
   TiersResponse::Problem lost{.kind = "records-lost"};
   for (const meta::Loss& loss : node.loss_reports->unrecorded()) {
     if (can_be_recorded && node.clock.wall_ms() - loss.time_ms < kUnrecordedLossMs) continue;
-    if (lost.message.empty())
+    // An unclean election causes other losses, and its message says what to do.
+    if (lost.message.empty() || loss.kind == meta::LossKind::kUnclean)
       lost.message =
           (can_be_recorded ? "The controllers have not recorded this loss yet: "
                            : "Finish and finalize the upgrade before you acknowledge this loss: ") +
