@@ -134,8 +134,8 @@ TEST_F(InheritedProducers, HangOnlyIfTheirMarkerIsLost) {
 // Goal: each leader asks the coordinator once before it continues a transaction.
 TEST_F(InheritedProducers, AreVerifiedAgainByANewLeader) {
   const auto is_open = [this] {
-    return leader().partition->txns.has_open_transaction(base::ProducerId(1),
-                                                         base::ProducerEpoch(5));
+    return leader().partition->txns.has_verified_transaction(base::ProducerId(1),
+                                                             base::ProducerEpoch(5));
   };
   ASSERT_EQ(write(5, 0), kNone);
   EXPECT_TRUE(is_open());

@@ -86,7 +86,8 @@ bool PartitionTxns::await_turn_to_verify(base::ProducerId producer_id, TxnGuard 
   return false;
 }
 
-bool PartitionTxns::has_open_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch) {
+bool PartitionTxns::has_verified_transaction(base::ProducerId producer_id,
+                                             base::ProducerEpoch epoch) {
   LockedPartition locked(partition_);
   return is_open_in_leadership(locked, producer_id, epoch);
 }

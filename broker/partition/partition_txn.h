@@ -19,9 +19,10 @@ class PartitionTxns {
  public:
   explicit PartitionTxns(Partition& partition) : partition_(partition) {}
 
-  // Nothing if has_open_transaction() holds for the producer: append. Otherwise the request waits
-  // in the producer's line with this guard, until end_verification(). At the front it asks the
-  // coordinator, unless an earlier request has opened the transaction; its batch carries the guard.
+  // Nothing if has_verified_transaction() holds for the producer: append. Otherwise the request
+  // waits in the producer's line with this guard, until end_verification(). At the front it asks
+  // the coordinator, unless an earlier request has opened the transaction; its batch carries the
+  // guard.
   std::optional<TxnGuard> begin_verification(base::ProducerId producer_id,
                                              base::ProducerEpoch epoch);
   void end_verification(base::ProducerId producer_id, TxnGuard guard);
@@ -34,7 +35,7 @@ class PartitionTxns {
   bool await_turn_to_verify(base::ProducerId producer_id, TxnGuard guard, io::Executor& home,
                             std::shared_ptr<PartitionListener> listener, std::uint64_t tag);
   // A transaction of the producer is open here in this epoch, and this leader has written to it.
-  bool has_open_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch);
+  bool has_verified_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch);
   // Returns the log_position() of the last committed record, or nothing unless it leads.
   base::Bytes committed_position(base::ProducerId producer_id);
   // Returns the producer's entry if its open transaction has lost its marker. The coordinator has

@@ -96,8 +96,8 @@ void ProduceOperation::on_turn(ErrorCode error) {
   if (error != ErrorCode::kNone) return leave_line(error);
   timeout_.cancel();
   for (Item& item : items_) {
-    if (item.unverified &&
-        item.partition->txns.has_open_transaction(item.unverified->id, item.unverified->epoch)) {
+    if (item.unverified && item.partition->txns.has_verified_transaction(item.unverified->id,
+                                                                         item.unverified->epoch)) {
       --unverified_;
       take_verdict(item, ErrorCode::kNone);
     }
@@ -185,7 +185,7 @@ void ProduceOperation::take_verdict(Item& item, ErrorCode error, base::BytesView
   const txn::Producer producer = *std::exchange(item.unverified, std::nullopt);
   if (error == ErrorCode::kNone &&
       !item.partition->txns.is_verified(producer.id, *item.append.guard) &&
-      !item.partition->txns.has_open_transaction(producer.id, producer.epoch)) {
+      !item.partition->txns.has_verified_transaction(producer.id, producer.epoch)) {
     error = ErrorCode::kConcurrentTransactions;  // markers keep coming: the client may try again
   }
   if (error == ErrorCode::kNone &&
