@@ -5,6 +5,7 @@
 
 #include "broker/api/transactions/txn_handlers.h"
 #include "broker/coordination/txn_markers.h"
+#include "broker/hosting/partition_table.h"
 #include "common/wire/msg/write_txn_markers_request.h"
 #include "common/wire/msg/write_txn_markers_response.h"
 
@@ -47,8 +48,11 @@ void write_txn_markers(Context& context, const wire::WriteTxnMarkersRequest& req
                      .coordinator_epoch = asked.coordinator_epoch,
                      .transaction_version = asked.transaction_version};
     for (const auto& topic : asked.topics) {
-      for (const auto& each : topic.moldau_last_aborts)
-        marker.last_aborts[{topic.name, each.partition}] = each.position;
+      // Each entry copies the name, so the broker's own partitions bound the memory.
+      for (const auto& each : topic.moldau_last_aborts) {
+        if (context.node.partitions->find(topic.name, each.partition) != nullptr)
+          marker.last_aborts[{topic.name, each.partition}] = each.position;
+      }
     }
     for (auto& topic : all->response.markers[m].topics) {
       txn::TopicPartition at{topic.name, 0};
