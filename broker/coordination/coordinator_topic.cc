@@ -60,7 +60,6 @@ proto::CreateTopicsRequest CoordinatorTopic::creation() const {
   }
   add_config(*topic, "compression.type", "producer");
   add_config(*topic, "segment.bytes", std::to_string(shape_.segment_bytes));
-  if (shape_.is_synced) add_config(*topic, "moldau.durability", "fsync");
   if (shape_.message_bytes_max > 0)
     add_config(*topic, "max.message.bytes", std::to_string(shape_.message_bytes_max));
   if (shape_.min_isr > 0) {

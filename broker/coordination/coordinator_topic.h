@@ -36,7 +36,6 @@ class CoordinatorTopic {
     std::int32_t min_isr = 0;  // at most: as many as there are replicas. 0: the brokers' default
     std::int32_t message_bytes_max = 0;  // 0: the brokers' default
     bool is_compacted = true;  // Otherwise the coordinator deletes what it no longer needs.
-    bool is_synced = false;    // Otherwise it has the brokers' moldau.durability.
   };
   CoordinatorTopic(Node& node, Shape shape);
   ~CoordinatorTopic();

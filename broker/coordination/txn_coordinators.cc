@@ -46,8 +46,7 @@ TxnCoordinators::TxnCoordinators(Node& node)
               .partitions = node.config.transaction_log_num_partitions,
               .replication_factor = node.config.transaction_log_replication_factor,
               .segment_bytes = node.config.transaction_log_segment_bytes,
-              .min_isr = node.config.transaction_log_min_isr,
-              .is_synced = true},
+              .min_isr = node.config.transaction_log_min_isr},
           [this](std::uint32_t index, std::shared_ptr<Partition> partition,
                  base::LeaderEpoch leader_epoch) {
             return std::make_shared<TxnShard>(node_, node_.reactor_for(index), std::move(partition),

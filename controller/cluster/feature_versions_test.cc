@@ -7,6 +7,7 @@
 #include "controller/cluster/decide.h"
 #include "controller/cluster/relocation.h"
 #include "controller/cluster/test_decide.h"
+#include "controller/cluster/topics/topic_rules.h"
 
 namespace controller::cluster {
 namespace {
@@ -270,6 +271,22 @@ TEST_F(Levels, EnableShareAndStreamsGroups) {
                                            : outcome == each.expected)
         << "case " << &each - cases << ": " << outcome;
   }
+}
+
+// Goal: transaction decisions are synced in a new topic, and in an older one once it is upgraded.
+TEST_F(FirstLevel, SyncsTheTransactionLog) {
+  const std::string name = "__transaction_state";
+  const meta::Configs synced{{"moldau.durability", "fsync"}};
+  ASSERT_EQ(finalize(base::kLossLevel - 1), "");
+  create_on("other", {{1}});
+  create_on(name, {{1}});
+  EXPECT_EQ(image->topic(name)->configs, synced);
+  std::vector<proto::Record> records;
+  add_config_records(proto::CONFIG_RESOURCE_TOPIC, name, synced, {}, records);
+  apply(records);
+  ASSERT_EQ(finalize(base::kLossLevel), "");
+  EXPECT_EQ(image->topic(name)->configs, synced);
+  EXPECT_TRUE(image->topic("other")->configs.empty());
 }
 
 }  // namespace

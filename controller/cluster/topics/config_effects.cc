@@ -2,6 +2,7 @@
 
 #include "common/base/mutant.h"
 #include "controller/cluster/partitions/partition_change.h"
+#include "controller/cluster/topics/topic_rules.h"
 
 namespace controller::cluster {
 namespace {
@@ -47,6 +48,10 @@ void follow_level_change(std::int16_t level, const meta::Image& image, const Set
   for (const auto& [name, topic] : image.topics()) {
     follow(*topic, TopicRules::of(topic->configs, image, settings),
            TopicRules::of(topic->configs, image.cluster_configs(), level, settings), roster, out);
+    if (image.level() < base::kLossLevel && level >= base::kLossLevel) {
+      add_config_records(proto::CONFIG_RESOURCE_TOPIC, name, topic->configs,
+                         with_own_defaults(name, topic->configs), out);
+    }
   }
 }
 

@@ -39,7 +39,7 @@ Verdict<meta::Configs> read_configs(const proto::CreateTopicsRequest::Topic& top
       check_config_versions(proto::CONFIG_RESOURCE_TOPIC, configs, image, settings.config_rules);
   if (known) known = check_tiering(topic.name(), configs, image, settings);
   if (!known) return std::unexpected(known.error());
-  return configs;
+  return with_own_defaults(topic.name(), std::move(configs));
 }
 
 Verdict<std::vector<Replicas>> read_assignments(const proto::CreateTopicsRequest::Topic& topic,

@@ -108,6 +108,11 @@ proto::Record new_partition(base::Uuid topic, std::int32_t index, const Replicas
   return record;
 }
 
+meta::Configs with_own_defaults(const std::string& topic, meta::Configs configs) {
+  if (topic == "__transaction_state") configs.try_emplace("moldau.durability", "fsync");
+  return configs;
+}
+
 void add_config_records(proto::ConfigResource kind, const std::string& name,
                         const meta::Configs& before, const meta::Configs& after,
                         std::vector<proto::Record>& out) {

@@ -37,6 +37,10 @@ std::size_t default_replication_factor(const meta::Image& image, const Settings&
 proto::Record new_partition(base::Uuid topic, std::int32_t index, const Replicas& replicas,
                             const meta::Image& image);
 
+// Adds what the topic must not take from the brokers' defaults. A transaction coordinator that lost
+// an abort in a power failure would let the producer's next commit include the aborted records.
+meta::Configs with_own_defaults(const std::string& topic, meta::Configs configs);
+
 // Appends the records that turn the overrides `before` into `after`.
 void add_config_records(proto::ConfigResource kind, const std::string& name,
                         const meta::Configs& before, const meta::Configs& after,
