@@ -38,7 +38,7 @@ std::optional<base::Bytes> restore_with_stated_length(base::BytesView bytes,
   const base::BytesView covered = bytes.first(size).subspan(Layout::kAttributes);
   const std::uint32_t computed = base::crc32c(covered);
   if (computed == checksum) return framed_copy(bytes.first(size));
-  const std::size_t searched = size == kTxnMarkerSize ? size : record::kHeaderSize;
+  const std::size_t searched = is_marker_size(size) ? size : record::kHeaderSize;
   const auto flipped = find_flipped_bit(covered, checksum, searched - Layout::kAttributes);
   if (!flipped) return std::nullopt;
   base::Bytes batch = framed_copy(bytes.first(size));

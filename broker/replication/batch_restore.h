@@ -13,6 +13,10 @@
 namespace broker {
 
 inline constexpr std::size_t kTxnMarkerSize = 78;
+// A marker may also have a transaction number.
+constexpr bool is_marker_size(std::size_t size) {
+  return size == kTxnMarkerSize || size == kTxnMarkerSize + 8;
+}
 
 // Returns the batch at the front of `bytes` as it was written, if its checksum confirms a
 // correction: of the magic byte, of the length, or of one bit in the header or in a transaction

@@ -13,19 +13,23 @@ using OpenTxns = std::vector<const ProducerEntry*>;
 
 // Damage in one place takes away at most one of three signs.
 bool looks_like_marker(const record::BatchView& batch) {
-  constexpr std::string_view kRecordStart("\x20\0\0\0\x08\0\0", 7);
+  if (!is_marker_size(batch.total_size())) return false;
+  constexpr std::string_view kAfterLength("\0\0\0\x08\0\0", 6);
   const int signs = int{batch.is_control()} +
                     int{batch.has_producer_id() && !batch.has_sequence()} +
-                    int{base::as_text(batch.records()).starts_with(kRecordStart)};
-  return batch.total_size() == kTxnMarkerSize && signs >= 2 && !has_lost_header(batch);
+                    int{base::as_text(batch.records()).substr(1).starts_with(kAfterLength)};
+  return signs >= 2 && !has_lost_header(batch);
 }
 
+// The marker keeps its size. A negative transaction number has no effect.
 base::Bytes marker_in_place_of(const record::BatchView& batch, const ProducerEntry& producer,
                                bool commit) {
-  return record::build_end_txn_marker(
-      {.commit = commit, .coordinator_epoch = std::max(producer.coordinator_epoch, 0)},
-      producer.producer_id, producer.producer_epoch, producer.last_timestamp, batch.base_offset(),
-      batch.leader_epoch());
+  return record::build_end_txn_marker({.commit = commit,
+                                       .coordinator_epoch = std::max(producer.coordinator_epoch, 0),
+                                       .number = batch.total_size() == kTxnMarkerSize ? 0 : -1},
+                                      producer.producer_id, producer.producer_epoch,
+                                      producer.last_timestamp, batch.base_offset(),
+                                      batch.leader_epoch());
 }
 
 std::expected<base::Bytes, std::string> rebuild_marker(const record::BatchView& batch,
@@ -115,7 +119,7 @@ std::expected<base::Bytes, std::string> copy_of_damaged(const record::BatchView&
     });
     if (found != evidence.at->end()) begins = &*found;
   }
-  const bool may_be_marker = batch.total_size() == kTxnMarkerSize && !batch.has_sequence();
+  const bool may_be_marker = is_marker_size(batch.total_size()) && !batch.has_sequence();
   const bool is_unsafe = has_lost_header(batch) ? !open.empty() || begins != nullptr || !evidence.at
                                                 : may_be_marker && !open.empty();
   if (is_unsafe) return std::unexpected("it may hide the beginning or the end of a transaction");

@@ -24,9 +24,10 @@ class DamagedCopy : public testing::Test {
     builder.add(0, std::nullopt, base::as_bytes("value"));
     return builder.build();
   }
-  static base::Bytes commit_of(std::int64_t producer) {
-    return record::build_end_txn_marker({.commit = true}, base::ProducerId(producer),
-                                        base::ProducerEpoch(0), 0, base::Offset(2));
+  static base::Bytes commit_of(std::int64_t producer, std::int64_t number = 0) {
+    return record::build_end_txn_marker({.commit = true, .number = number},
+                                        base::ProducerId(producer), base::ProducerEpoch(0), 0,
+                                        base::Offset(2));
   }
   static AbortedStart aborted(std::int64_t producer, std::int64_t first) {
     return {base::ProducerId(producer), base::Offset(first)};
@@ -54,6 +55,7 @@ TEST_F(DamagedCopy, RebuildsAMarkerFromTheLeadersIndex) {
   EXPECT_EQ(effect(commit_of(1), {second, none}), "aborts 2");
   EXPECT_EQ(effect(commit_of(999), {second, second}), "commits 1");
   EXPECT_EQ(effect(commit_of(2), {none, none}), "commits 2");
+  EXPECT_EQ(effect(commit_of(1, 7), {second, none}), "aborts 2");
 }
 
 // Goal: nothing is guessed that could expose aborted records or leave a transaction open.
@@ -104,12 +106,13 @@ TEST_F(DamagedCopy, TrimsALostHeaderToTheLogEnd) {
 
 // Goal: any one bit of a marker is restored, except in the offset and the leader epoch.
 TEST_F(DamagedCopy, RestoresAnyBitOfAMarker) {
-  const base::Bytes marker = commit_of(1);
-  ASSERT_EQ(marker.size(), kTxnMarkerSize);
-  for (std::size_t bit = 8 * record::Layout::kMagic; bit < 8 * marker.size(); ++bit) {
-    base::Bytes damaged = marker;
-    damaged[bit / 8] ^= std::byte{1} << (bit % 8);
-    EXPECT_EQ(restore_batch(damaged), marker) << bit;
+  ASSERT_EQ(commit_of(1).size(), kTxnMarkerSize);
+  for (const base::Bytes& marker : {commit_of(1), commit_of(1, 7)}) {
+    for (std::size_t bit = 8 * record::Layout::kMagic; bit < 8 * marker.size(); ++bit) {
+      base::Bytes damaged = marker;
+      damaged[bit / 8] ^= std::byte{1} << (bit % 8);
+      EXPECT_EQ(restore_batch(damaged), marker) << bit;
+    }
   }
 }
 

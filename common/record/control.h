@@ -25,6 +25,8 @@ enum class ControlType : std::int16_t {
 struct EndTxnMarker {
   bool commit = false;
   std::int32_t coordinator_epoch = 0;
+  // This orders the transactions of one producer epoch. Kafka's markers have none, which is 0.
+  std::int64_t number = 0;
   friend bool operator==(const EndTxnMarker&, const EndTxnMarker&) = default;
 };
 
