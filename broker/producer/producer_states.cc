@@ -156,7 +156,7 @@ ProducerVerdict ProducerStates::check(const record::BatchView& batch, AppendOrig
 ProducerVerdict ProducerStates::check_marker(base::ProducerId producer_id,
                                              base::ProducerEpoch producer_epoch,
                                              std::int32_t coordinator_epoch,
-                                             int transaction_version) const {
+                                             int transaction_version, std::int64_t number) const {
   const ProducerEntry* entry = find(producer_id);
   if (entry == nullptr || defers_to_coordinator(*entry)) return {};
   // From transaction version 2 on the coordinator raises the epoch before the marker; an equal
@@ -171,6 +171,10 @@ ProducerVerdict ProducerStates::check_marker(base::ProducerId producer_id,
                   "the marker of " + producer_text(producer_id) + " has epoch " +
                       text(producer_epoch.value()) + ", the producer has epoch " +
                       text(entry->producer_epoch.value()));
+  if (number != 0 && number <= entry->ended_number && producer_epoch == entry->producer_epoch &&
+      !sent_again)
+    return refuse(ErrorCode::kInvalidProducerEpoch, "the marker of " + producer_text(producer_id) +
+                                                        " is older than its open transaction");
   if (coordinator_epoch < entry->coordinator_epoch)
     return refuse(ErrorCode::kTransactionCoordinatorFenced,
                   "the marker of " + producer_text(producer_id) + " has coordinator epoch " +
@@ -201,13 +205,10 @@ std::optional<CompletedTxn> ProducerStates::apply(const record::BatchView& batch
 void ProducerStates::apply_data(Slot& slot, const record::BatchView& batch) {
   ProducerEntry& entry = slot.entry;
   if (batch.is_transactional() && defers_to_coordinator(entry)) {
-    entry.clear_batches();
+    entry.begin_epoch(batch.producer_epoch());
     entry.coordinator_epoch = -1;
   }
-  if (entry.producer_epoch != batch.producer_epoch()) {
-    entry.clear_batches();
-    entry.producer_epoch = batch.producer_epoch();
-  }
+  if (entry.producer_epoch != batch.producer_epoch()) entry.begin_epoch(batch.producer_epoch());
   entry.add_batch({.last_sequence = batch.last_sequence(),
                    .last_offset = batch.last_offset(),
                    .offset_delta = batch.last_offset_delta(),
@@ -223,11 +224,9 @@ std::optional<CompletedTxn> ProducerStates::apply_marker(Slot& slot, const recor
   // A marker in the same epoch keeps the sequences, so the entry remains inherited.
   if (!is_inherited(entry) || entry.producer_epoch != batch.producer_epoch())
     entry.coordinator_epoch = marker.coordinator_epoch;
-  if (entry.producer_epoch != batch.producer_epoch()) {
-    entry.clear_batches();
-    entry.producer_epoch = batch.producer_epoch();
-  }
+  if (entry.producer_epoch != batch.producer_epoch()) entry.begin_epoch(batch.producer_epoch());
   entry.last_timestamp = batch.max_timestamp();
+  entry.ended_number = std::max(entry.ended_number, marker.number);
   if (!entry.current_txn_first_offset) return std::nullopt;
   CompletedTxn completed{.producer_id = entry.producer_id,
                          .first_offset = *entry.current_txn_first_offset,
@@ -255,7 +254,7 @@ std::optional<base::ProducerId> ProducerStates::largest_id_below(base::ProducerI
 ProducerStates::Slot& ProducerStates::slot_of(base::ProducerId producer_id) {
   const auto at = producers_.find(producer_id);
   if (at != producers_.end()) return at->second;
-  if (producers_.size() >= options_.producers_max) forget_longest_idle();
+  if (is_full()) forget_longest_idle();
   Slot& slot = producers_[producer_id];
   slot.entry.producer_id = producer_id;
   slot.idle = idle_.insert(idle_.end(), producer_id);

@@ -54,6 +54,7 @@ struct ProducerEntry {
   base::ProducerId producer_id;
   base::ProducerEpoch producer_epoch{-1};
   std::int32_t coordinator_epoch = -1;
+  std::int64_t ended_number = 0;  // This is the highest transaction number of the epoch's markers.
   base::WallMs last_timestamp = record::kNoTimestamp;  // as the last batch or marker carries it
   std::optional<base::Offset> current_txn_first_offset;
   base::WallMs seen_at = 0;  // when this process applied its last batch
@@ -63,7 +64,11 @@ struct ProducerEntry {
   void add_batch(const ProducerBatch& batch);
   // The batch before the oldest of batches(); ignored when it is not that or there is no room.
   void recall_batch(const ProducerBatch& batch);
-  void clear_batches() { recent_count_ = 0; }
+  void begin_epoch(base::ProducerEpoch epoch) {
+    producer_epoch = epoch;
+    recent_count_ = 0;
+    ended_number = 0;
+  }
 
   // None (-1) after a marker of a new epoch, before the first batch.
   std::int32_t last_sequence() const {
@@ -119,7 +124,8 @@ class ProducerStates {
   ProducerVerdict check(const record::BatchView& batch, AppendOrigin origin) const;
   // The same for an end-of-transaction marker. `transaction_version` is the coordinator's (0..2).
   ProducerVerdict check_marker(base::ProducerId producer_id, base::ProducerEpoch producer_epoch,
-                               std::int32_t coordinator_epoch, int transaction_version) const;
+                               std::int32_t coordinator_epoch, int transaction_version,
+                               std::int64_t number = 0) const;
 
   // Takes note of a batch in the log, with its final offsets. Batches come in rising order. Returns
   // the transaction that it ended, if any.
@@ -162,6 +168,7 @@ class ProducerStates {
 
   const ProducerEntry* find(base::ProducerId producer_id) const;
   std::size_t size() const { return producers_.size(); }
+  bool is_full() const { return size() >= options_.producers_max; }
   // Returns them in the order in which their transactions began.
   std::vector<const ProducerEntry*> with_open_transactions() const;
   // Returns the largest known ID that is below `end`.

@@ -52,6 +52,19 @@ void store_earlier_batch(std::byte* at, const ProducerEntry& entry, const Produc
   store_entry(at, earlier);
 }
 
+// The transaction number has an entry of its own, under an ID that no producer can have. Earlier
+// releases and Kafka take it for an idle producer.
+base::ProducerId id_of_number(const ProducerEntry& entry) {
+  return base::ProducerId(entry.producer_id.value() | std::numeric_limits<std::int64_t>::min());
+}
+
+void store_number(std::byte* at, const ProducerEntry& entry) {
+  ProducerEntry number;
+  number.producer_id = id_of_number(entry);
+  number.last_timestamp = entry.ended_number;
+  store_entry(at, number);
+}
+
 // Gives `entry` the batches of the entry before it, if that holds its producer's earlier ones.
 bool take_earlier_batches(ProducerEntry& entry, const ProducerEntry& before) {
   if (before.producer_id != entry.producer_id || before.producer_epoch != entry.producer_epoch ||
@@ -99,6 +112,11 @@ std::expected<std::vector<ProducerEntry>, std::string> parse(base::BytesView con
   entries.reserve(static_cast<std::size_t>(count));
   for (std::size_t at = kEntries; at < content.size(); at += kEntrySize) {
     ProducerEntry entry = load_entry(content.data() + at);
+    if (entry.producer_id.value() < 0 && entry.batches().empty()) {
+      if (!entries.empty() && entry.producer_id == id_of_number(entries.back()))
+        entries.back().ended_number = entry.last_timestamp;
+      continue;
+    }
     if (entry.last_data_offset() >= end ||
         entry.current_txn_first_offset.value_or(base::Offset(-1)) >= end)
       return std::unexpected("the snapshot has offsets beyond its own end offset " +
@@ -122,6 +140,7 @@ base::Bytes encode_log_snapshot(const ProducerStates& producers, bool is_tiered)
     for (std::size_t i = 0; is_tiered && i + 1 < entry.batches().size(); ++i)
       store_earlier_batch(add_entry(), entry, entry.batches()[i]);
     store_entry(add_entry(), entry);
+    if (entry.ended_number != 0) store_number(add_entry(), entry);
   });
   const std::size_t count = (content.size() - kEntries) / kEntrySize;
   base::store_be(content.data(), kVersion);

@@ -134,5 +134,35 @@ TEST(ProducerSnapshot, KeepsTheBound) {
   EXPECT_EQ(states.find(ProducerId(900)), nullptr);  // its timestamp is the oldest
 }
 
+// Goal: a marker that is sent again ends no later transaction of its epoch, also after a restart.
+TEST(ProducerSnapshot, KeepsTheTransactionNumber) {
+  ProducerStates states({});
+  const auto apply_and_restart = [&](const base::Bytes& bytes) {
+    states.apply(test::view(bytes), 0);
+    ASSERT_TRUE(states.load_snapshot(encode_log_snapshot(states, true), states.end_offset(), 0));
+    EXPECT_EQ(states.size(), 1U);
+  };
+  const auto takes = [&](std::int16_t epoch, std::int64_t number) {
+    return states.check_marker(ProducerId(0), base::ProducerEpoch(epoch), 0, 0, number).error ==
+           wire::ErrorCode::kNone;
+  };
+  apply_and_restart(marker_bytes(0, 0, true, 0, 0, 70));
+  EXPECT_TRUE(takes(0, 60));
+  apply_and_restart(marker_bytes(0, 0, true, 1, 0, 60));
+  for (const int sequence : {0, 1}) {
+    apply_and_restart(batch_bytes({.producer_id = 0,
+                                   .sequence = sequence,
+                                   .transactional = true,
+                                   .base_offset = 2 + sequence}));
+    EXPECT_FALSE(takes(0, 70));
+    EXPECT_TRUE(takes(0, 71));
+    EXPECT_TRUE(takes(0, 0)) << "Kafka's tool sends no number";
+    EXPECT_TRUE(takes(1, 70)) << "this marker fences the producer";
+  }
+  apply_and_restart(
+      batch_bytes({.producer_id = 0, .epoch = 1, .transactional = true, .base_offset = 4}));
+  EXPECT_TRUE(takes(1, 60));
+}
+
 }  // namespace
 }  // namespace broker

@@ -31,9 +31,11 @@ inline base::Bytes batch_bytes(const Sent& sent) {
 }
 
 inline base::Bytes marker_bytes(std::int64_t producer_id, std::int16_t epoch, bool commit,
-                                std::int64_t base_offset, std::int32_t coordinator_epoch = 0) {
-  return record::build_end_txn_marker({commit, coordinator_epoch}, base::ProducerId(producer_id),
-                                      base::ProducerEpoch(epoch), 2'000, base::Offset(base_offset));
+                                std::int64_t base_offset, std::int32_t coordinator_epoch = 0,
+                                std::int64_t number = 0) {
+  return record::build_end_txn_marker({commit, coordinator_epoch, number},
+                                      base::ProducerId(producer_id), base::ProducerEpoch(epoch),
+                                      2'000, base::Offset(base_offset));
 }
 
 inline record::BatchView view(const base::Bytes& bytes) {
