@@ -29,9 +29,11 @@ LoadResult GroupKind::replay(Core& core, const record::BatchView& batch) {
 base::Bytes GroupKind::encode(const Append& append, BatchAppend& batch) {
   if (append.marker) {
     batch.transaction_version = append.marker->transaction_version;
-    return record::build_end_txn_marker(
-        {.commit = append.marker->commit, .coordinator_epoch = append.marker->coordinator_epoch},
-        append.producer->id, append.producer->epoch, append.timestamp_ms);
+    return record::build_end_txn_marker({.commit = append.marker->commit,
+                                         .coordinator_epoch = append.marker->coordinator_epoch,
+                                         .number = append.marker->number},
+                                        append.producer->id, append.producer->epoch,
+                                        append.timestamp_ms);
   }
   record::BatchOptions options;
   if (append.producer) {
@@ -53,7 +55,7 @@ ErrorCode GroupShard::check_producer(const GroupRequest& request) {
   if (const auto* ended = std::get_if<group::EndTransaction>(&request)) {
     return partition_->txns
         .check_marker(ended->producer.id, ended->producer.epoch, ended->marker.coordinator_epoch,
-                      ended->marker.transaction_version)
+                      ended->marker.transaction_version, ended->marker.number)
         .error;
   }
   const auto* commit = std::get_if<group::CommitOffsets>(&request);

@@ -38,16 +38,19 @@ void append_marker(Node& node, const txn::TopicPartition& at, Partition* partiti
         {.producer = {marker.producer.id, marker.producer.epoch},
          .marker = {.commit = marker.commit,
                     .coordinator_epoch = marker.coordinator_epoch,
-                    .transaction_version = marker.transaction_version}},
+                    .transaction_version = marker.transaction_version,
+                    .number = marker.numbers.last}},
         back, std::move(done));
   }
   if (partition == nullptr) {
     const bool is_known = node.image()->topic(at.topic) != nullptr;
     return done(is_known ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kUnknownTopicOrPartition);
   }
-  base::Bytes bytes = record::build_end_txn_marker(
-      {.commit = marker.commit, .coordinator_epoch = marker.coordinator_epoch}, marker.producer.id,
-      marker.producer.epoch, node.clock.wall_ms());
+  base::Bytes bytes =
+      record::build_end_txn_marker({.commit = marker.commit,
+                                    .coordinator_epoch = marker.coordinator_epoch,
+                                    .number = marker.numbers.last},
+                                   marker.producer.id, marker.producer.epoch, node.clock.wall_ms());
   BatchAppend append;
   append.batch = bytes;
   append.acks_all = true;
@@ -58,29 +61,27 @@ void append_marker(Node& node, const txn::TopicPartition& at, Partition* partiti
   if (partition->await_committed(append.end_offset, back, wait, 0)) wait->done_(ErrorCode::kNone);
 }
 
-}  // namespace
-
-bool abort_hanging_transaction(Node& node, Partition& partition, const txn::Producer& producer,
-                               base::BytesView last_abort, io::Executor& back) {
-  const auto open = partition.txns.find_hanging(producer.id, producer.epoch, last_abort);
+// Returns whether there is a transaction. It is aborted only once the metadata has the loss.
+bool report_and_abort(Node& node, Partition& partition, const std::optional<ProducerEntry>& open,
+                      io::Executor& back) {
   if (!open) return false;
   // A restarted leader may still hand over to a replica that has the marker.
   if (partition.bounds().awaits_comparison) return true;
   const base::Offset first = *open->current_txn_first_offset;
-  meta::Loss loss{
-      .kind = meta::LossKind::kAborted,
-      .topic = partition.topic(),
-      .topic_id = partition.topic_id(),
-      .partition = partition.index(),
-      .start = first,
-      .end = std::max(first, open->last_data_offset()) + 1,
-      .message =
-          "A transaction among these records has lost its marker, as in an unclean election or a "
-          "return to snapshots. Its outcome is unknown, so it is aborted."};
+  meta::Loss loss{.kind = meta::LossKind::kAborted,
+                  .topic = partition.topic(),
+                  .topic_id = partition.topic_id(),
+                  .partition = partition.index(),
+                  .start = first,
+                  .end = std::max(first, open->last_data_offset()) + 1,
+                  .message =
+                      "A transaction among these records may have lost its marker, as in an "
+                      "unclean election or "
+                      "a return to snapshots. Its outcome is unknown, so it is aborted."};
   if (!node.loss_reports->record_as_leader(loss) && !MUTANT("txn-aborts-before-its-report"))
     return true;
   append_marker(node, {partition.topic(), partition.index()}, &partition,
-                {.producer = {producer.id, open->producer_epoch},
+                {.producer = {open->producer_id, open->producer_epoch},
                  .coordinator_epoch = std::max(open->coordinator_epoch, 0)},
                 back, [&node, loss = std::move(loss)](ErrorCode error) {
                   if (error == ErrorCode::kNone) node.loss_reports->record(loss);
@@ -88,25 +89,44 @@ bool abort_hanging_transaction(Node& node, Partition& partition, const txn::Prod
   return true;
 }
 
+// Returns the open transaction that `marker` would end, if that may have had another outcome.
+std::optional<ProducerEntry> find_other_transaction(PartitionTxns& txns,
+                                                    const txn::TopicPartition& at,
+                                                    const TxnMarker& marker) {
+  // From transaction version 2 on, a marker has the epoch after that of its records. So has
+  // the abort that fences a producer.
+  auto [id, epoch] = marker.producer;
+  if ((marker.transaction_version >= 2 || !marker.commit) && epoch.value() > 0)
+    epoch = epoch - std::int16_t{1};
+  if (auto open = txns.find_hanging(id, epoch, last_abort_in(marker.last_aborts, at))) return open;
+  const auto open = !marker.commit ? txns.find_possibly_committed(id, marker.numbers.last_commit)
+                    : marker.is_unclean ? txns.find_possibly_later(id, marker.numbers.last)
+                                        : std::nullopt;
+  return open && open->producer_epoch <= marker.producer.epoch ? open : std::nullopt;
+}
+
+}  // namespace
+
+bool abort_hanging_transaction(Node& node, Partition& partition, const txn::Producer& producer,
+                               base::BytesView last_abort, io::Executor& back) {
+  return report_and_abort(
+      node, partition, partition.txns.find_hanging(producer.id, producer.epoch, last_abort), back);
+}
+
 void write_marker(Node& node, const txn::TopicPartition& at, const TxnMarker& marker,
                   io::Executor& back, std::move_only_function<void(txn::PartitionResult)> done) {
   const auto partition = node.partitions->find(at.topic, at.partition);
-  // From transaction version 2 on, a marker has the epoch after that of its records. So has
-  // the abort that fences a producer.
-  const bool keeps_epoch = marker.transaction_version < 2;
-  txn::Producer writer = marker.producer;
-  if ((!keeps_epoch || !marker.commit) && writer.epoch.value() > 0)
-    writer.epoch = writer.epoch - std::int16_t{1};
   if (partition != nullptr &&
-      abort_hanging_transaction(node, *partition, writer, last_abort_in(marker.last_aborts, at),
-                                back))
+      report_and_abort(node, *partition, find_other_transaction(partition->txns, at, marker), back))
     return done({ErrorCode::kNotEnoughReplicas});
+  const bool keeps_epoch = marker.transaction_version < 2;
   const std::weak_ptr<Partition> aborted = keeps_epoch && !marker.commit ? partition : nullptr;
-  append_marker(node, at, partition.get(), marker, back,
-                [aborted, writer, done = std::move(done)](ErrorCode error) mutable {
-                  const auto open = error == ErrorCode::kNone ? aborted.lock() : nullptr;
-                  done({error, open ? open->txns.committed_position(writer.id) : base::Bytes()});
-                });
+  append_marker(
+      node, at, partition.get(), marker, back,
+      [aborted, id = marker.producer.id, done = std::move(done)](ErrorCode error) mutable {
+        const auto open = error == ErrorCode::kNone ? aborted.lock() : nullptr;
+        done({error, open ? open->txns.committed_position(id) : base::Bytes()});
+      });
 }
 
 // ---- the sender
@@ -124,7 +144,9 @@ TxnMarker MarkerSender::marker_of(const txn::MarkerOrder& order) const {
           .commit = order.commit,
           .coordinator_epoch = coordinator_epoch_,
           .transaction_version = order.transaction_version,
-          .last_aborts = order.last_aborts};
+          .last_aborts = order.last_aborts,
+          .numbers = order.numbers,
+          .is_unclean = order.is_unclean};
 }
 
 void MarkerSender::stop() {
@@ -199,6 +221,9 @@ void MarkerSender::send_remote(base::BrokerId broker, txn::OrderNumber number,
   marker.transaction_result = order.what.commit;
   marker.coordinator_epoch = coordinator_epoch_;
   marker.transaction_version = static_cast<std::int8_t>(order.what.transaction_version);
+  marker.moldau_unclean = order.what.is_unclean;
+  marker.moldau_number = order.what.numbers.last;
+  marker.moldau_last_commit = order.what.numbers.last_commit;
   for (const auto& at : partitions) {  // sorted by topic: they come out of a set
     if (marker.topics.empty() || marker.topics.back().name != at.topic) {
       marker.topics.push_back({.name = at.topic, .partition_indexes = {}});
@@ -233,15 +258,16 @@ void MarkerSender::on_result(txn::OrderNumber number, const txn::TopicPartition&
   order.under_way.erase(at);
   if (error == ErrorCode::kInvalidProducerEpoch ||
       error == ErrorCode::kTransactionCoordinatorFenced) {
-    node_.diag.warn("transactions",
-                    "a partition refuses a transaction's marker, because it has a newer epoch",
-                    {{"transactional_id", order.what.id},
-                     {"partition", at.topic + "-" + std::to_string(at.partition)},
-                     {"error", std::string(wire::name(error))}});
+    node_.diag.warn(
+        "transactions",
+        "a partition refuses a transaction's marker, because it has a newer epoch or transaction",
+        {{"transactional_id", order.what.id},
+         {"partition", at.topic + "-" + std::to_string(at.partition)},
+         {"error", std::string(wire::name(error))}});
   }
-  // A partition with a later producer epoch has no records that this marker could end. Every other
-  // error is tried again, if only until the metadata says that somebody else coordinates:
-  // a transaction without its end would hold up its readers for ever.
+  // A partition with a later producer epoch or transaction has no records that this marker could
+  // end. Every other error is tried again, if only until the metadata says that somebody else
+  // coordinates: a transaction without its end would hold up its readers for ever.
   if (error != ErrorCode::kNone && error != ErrorCode::kInvalidProducerEpoch &&
       !MUTANT("txn-ignores-marker-errors"))
     return retry_later();

@@ -26,6 +26,8 @@ struct TxnMarker {
   std::int32_t coordinator_epoch = 0;
   std::int16_t transaction_version = 0;
   txn::LastAborts last_aborts;  // A commit must not include records from before them.
+  txn::Numbers numbers;
+  bool is_unclean = false;  // See txn::MarkerOrder.
 };
 
 // Writes the marker into a partition of this broker. `done` on `back` (the caller's own executor),

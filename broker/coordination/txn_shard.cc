@@ -9,6 +9,7 @@
 #include "broker/coordination/shard_impl.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/loss_reports.h"
+#include "common/base/level.h"
 #include "common/record/builder.h"
 
 namespace broker {
@@ -26,11 +27,13 @@ constexpr milliseconds kCommitTimeout{15'000};
 constexpr std::size_t kIdleIdsKept = 200;
 
 // Returns a loss if nothing was written since an unclean election. A log that is not synced has one
-// after every crash of its last replica, which usually loses nothing.
+// after every crash of its last replica, which usually loses nothing. From kLossLevel on, the
+// log is synced unless the topic itself says otherwise.
 std::optional<meta::Loss> find_lost_decisions(const meta::Image& image, Partition& partition) {
   const meta::Partition* state = image.partition(partition.topic(), partition.index());
   if (state == nullptr || state->unclean_leader_epoch.value() == 0 ||
-      partition.config()->durability != config::Durability::kFsync)
+      (image.level() < base::kLossLevel &&
+       partition.config()->durability != config::Durability::kFsync))
     return std::nullopt;
   const base::LeaderEpoch unclean = state->unclean_leader_epoch;
   // An empty log stays empty, so only the elected leader reports it.
@@ -197,7 +200,8 @@ void TxnShard::handle(TxnRequest request, io::Executor& back, TxnDone done) {
   }
   const txn::Call call{.token = await_answer(back, std::move(done)),
                        .now = executor_.now(),
-                       .wall_ms = node_.clock.wall_ms()};
+                       .wall_ms = node_.clock.wall_ms(),
+                       .numbers_markers = node_.image()->level() >= base::kLossLevel};
   txn::Output out;
   std::visit([&](const auto& each) { core()->handle(call, each, out); }, request);
   take(std::move(out));

@@ -63,6 +63,7 @@ struct Append {
     bool commit = false;
     std::int32_t coordinator_epoch = 0;
     std::int16_t transaction_version = 0;
+    std::int64_t number = 0;
   };
   std::optional<Marker> marker;
 };

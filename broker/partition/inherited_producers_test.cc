@@ -46,8 +46,9 @@ class InheritedProducers : public ::testing::Test, public test::TieredReplicas {
     if (batch.guard) partition.txns.end_verification(base::ProducerId(1), *batch.guard);
     return batch.error;
   }
-  wire::ErrorCode mark(std::int16_t epoch, std::int32_t coordinator_epoch) {
-    base::Bytes bytes = test::marker_bytes(1, epoch, true, 0, coordinator_epoch);
+  wire::ErrorCode mark(std::int16_t epoch, std::int32_t coordinator_epoch,
+                       std::int64_t number = 0) {
+    base::Bytes bytes = test::marker_bytes(1, epoch, true, 0, coordinator_epoch, number);
     BatchAppend batch{.batch = bytes};
     leader().partition->append(batch, 1000, AppendOrigin::kCoordinator);
     return batch.error;
@@ -129,6 +130,42 @@ TEST_F(InheritedProducers, HangOnlyIfTheirMarkerIsLost) {
   ASSERT_EQ(write(5, 1), kNone);
   elect_and_open(2);
   EXPECT_FALSE(is_hanging(5, marker));
+}
+
+// Goal: only a transaction from before an unclean election may have lost a commit marker.
+TEST_F(InheritedProducers, MayHaveCommittedBeforeAnUncleanElection) {
+  const auto is_suspect = [this](std::int64_t last_commit) {
+    return leader()
+        .partition->txns.find_possibly_committed(base::ProducerId(1), last_commit)
+        .has_value();
+  };
+  ASSERT_EQ(mark(5, 3, 70), kNone);
+  ASSERT_EQ(write(5, 0), kNone);
+  EXPECT_FALSE(is_suspect(71));
+  elect_and_open(1);
+  ASSERT_EQ(write(5, 1), kNone);
+  EXPECT_FALSE(is_suspect(70));
+  EXPECT_TRUE(is_suspect(71));
+  ASSERT_EQ(mark(5, 3, 72), kNone);
+  ASSERT_EQ(write(5, 2), kNone);
+  EXPECT_FALSE(is_suspect(73));
+}
+
+// Goal: a marker that the leader may have lost or forgotten does not count as never written.
+TEST_F(InheritedProducers, MayBeLaterThanAForgottenMarker) {
+  const auto is_suspect = [this](std::int64_t number) {
+    return leader().partition->txns.find_possibly_later(base::ProducerId(1), number).has_value();
+  };
+  constexpr std::int64_t kRecent = std::int64_t{1} << 60;
+  ASSERT_EQ(write(5, 0), kNone);
+  EXPECT_FALSE(is_suspect(kRecent));
+  EXPECT_TRUE(is_suspect(71));
+  ASSERT_EQ(mark(5, 3, 70), kNone);
+  ASSERT_EQ(write(5, 1), kNone);
+  elect_and_open(1);
+  EXPECT_FALSE(is_suspect(71));
+  ASSERT_EQ(write(5, 2), kNone);
+  EXPECT_TRUE(is_suspect(71));
 }
 
 // Goal: each leader asks the coordinator once before it continues a transaction.

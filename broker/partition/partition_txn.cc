@@ -39,6 +39,26 @@ base::Bytes position_at(const LockedPartition& locked, base::Offset offset,
   return log_position(locked.partition.topic_id(), *epoch, offset, entry.last_sequence());
 }
 
+const ProducerEntry* open_at_leader(const LockedPartition& locked, base::ProducerId id) {
+  if (locked.state.as<ReplicaState::Leading>() == nullptr) return nullptr;
+  const ProducerEntry* entry = locked.log->producers().find(id);
+  return entry != nullptr && entry->current_txn_first_offset ? entry : nullptr;
+}
+
+bool is_before_unclean_election(const LockedPartition& locked, base::Offset offset) {
+  const auto epoch = locked.log->epochs().epoch_at(std::max(offset, locked.log->start_offset()));
+  return epoch && epoch < locked.state.role().protected_from;
+}
+
+// Idle producers are forgotten, and a new replica does not see the markers that are deleted.
+bool may_have_forgotten(const LockedPartition& locked, base::WallMs marker_time) {
+  const Log& log = *locked.log;
+  const std::int64_t kept_ms = std::min<std::int64_t>(log.config().producer_id_expiration_ms,
+                                                      locked.config->delete_retention_ms);
+  return log.start_offset().value() > 0 || log.producers().is_full() ||
+         marker_time < locked.services.clock->wall_ms() - kept_ms;
+}
+
 }  // namespace
 
 std::optional<TxnGuard> PartitionTxns::begin_verification(base::ProducerId producer_id,
@@ -104,10 +124,8 @@ std::optional<ProducerEntry> PartitionTxns::find_hanging(base::ProducerId produc
                                                          base::ProducerEpoch epoch,
                                                          base::BytesView last_abort) {
   LockedPartition locked(partition_);
-  if (locked.state.as<ReplicaState::Leading>() == nullptr) return std::nullopt;
-  const ProducerEntry* entry = locked.log->producers().find(producer_id);
-  if (entry == nullptr || !entry->current_txn_first_offset || entry->producer_epoch > epoch)
-    return std::nullopt;
+  const ProducerEntry* entry = open_at_leader(locked, producer_id);
+  if (entry == nullptr || entry->producer_epoch > epoch) return std::nullopt;
   const bool has_ended =
       entry->producer_epoch < epoch ||
       (!is_open_in_leadership(locked, producer_id, epoch) &&
@@ -115,15 +133,39 @@ std::optional<ProducerEntry> PartitionTxns::find_hanging(base::ProducerId produc
   return has_ended ? std::optional(*entry) : std::nullopt;
 }
 
+std::optional<ProducerEntry> PartitionTxns::find_possibly_committed(base::ProducerId producer_id,
+                                                                    std::int64_t last_commit) {
+  LockedPartition locked(partition_);
+  const ProducerEntry* entry = open_at_leader(locked, producer_id);
+  if (entry == nullptr || entry->ended_number >= last_commit ||
+      !is_before_unclean_election(locked, *entry->current_txn_first_offset) ||
+      MUTANT("txn-hides-a-lost-commit"))
+    return std::nullopt;
+  return *entry;
+}
+
+std::optional<ProducerEntry> PartitionTxns::find_possibly_later(base::ProducerId producer_id,
+                                                                std::int64_t number) {
+  LockedPartition locked(partition_);
+  const ProducerEntry* entry = open_at_leader(locked, producer_id);
+  if (entry == nullptr || entry->ended_number >= number) return std::nullopt;
+  const bool spans_election =
+      is_before_unclean_election(locked, *entry->current_txn_first_offset) &&
+      !is_before_unclean_election(locked, last_offset_in_transaction(*entry));
+  const bool is_unknown =
+      spans_election || (entry->ended_number == 0 && may_have_forgotten(locked, number));
+  return is_unknown ? std::optional(*entry) : std::nullopt;
+}
+
 ProducerVerdict PartitionTxns::check_marker(base::ProducerId producer_id, base::ProducerEpoch epoch,
-                                            std::int32_t coordinator_epoch,
-                                            int transaction_version) {
+                                            std::int32_t coordinator_epoch, int transaction_version,
+                                            std::int64_t number) {
   LockedPartition locked(partition_);
   if (const ErrorCode error = locked.refusal(); error != ErrorCode::kNone) {
     return {.kind = ProducerVerdict::Kind::kRefused, .error = error};
   }
   auto verdict = locked.log->producers().check_marker(producer_id, epoch, coordinator_epoch,
-                                                      transaction_version);
+                                                      transaction_version, number);
   if (verdict.kind != ProducerVerdict::Kind::kRefused) guards(locked).break_all(producer_id);
   return verdict;
 }
@@ -134,9 +176,9 @@ bool PartitionTxns::admit(LockedPartition& locked, const record::BatchView& batc
   if (origin == AppendOrigin::kCoordinator && batch.is_control()) {
     const auto marker = record::parse_end_txn_marker(batch);
     if (!marker) return true;
-    verdict =
-        locked.log->producers().check_marker(batch.producer_id(), batch.producer_epoch(),
-                                             marker->coordinator_epoch, append.transaction_version);
+    verdict = locked.log->producers().check_marker(batch.producer_id(), batch.producer_epoch(),
+                                                   marker->coordinator_epoch,
+                                                   append.transaction_version, marker->number);
     if (MUTANT("txn-takes-old-markers")) verdict = {};
     if (verdict.kind != ProducerVerdict::Kind::kRefused)
       guards(locked).break_all(batch.producer_id());

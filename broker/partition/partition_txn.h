@@ -42,9 +42,18 @@ class PartitionTxns {
   // ended all transactions before `epoch`, and all before the position `last_abort`.
   std::optional<ProducerEntry> find_hanging(base::ProducerId producer_id, base::ProducerEpoch epoch,
                                             base::BytesView last_abort);
+  // Returns the producer's entry if its open transaction may have lost a commit marker in an
+  // unclean election. `last_commit` is the number of the producer's last commit in any partition.
+  std::optional<ProducerEntry> find_possibly_committed(base::ProducerId producer_id,
+                                                       std::int64_t last_commit);
+  // Returns the producer's entry if its open transaction may have records from after the
+  // transaction `number`, although check_marker() knows of no marker in between.
+  std::optional<ProducerEntry> find_possibly_later(base::ProducerId producer_id,
+                                                   std::int64_t number);
   // May such a marker be appended? If so, guards are broken: what asks now asks too late.
   ProducerVerdict check_marker(base::ProducerId producer_id, base::ProducerEpoch epoch,
-                               std::int32_t coordinator_epoch, int transaction_version);
+                               std::int32_t coordinator_epoch, int transaction_version,
+                               std::int64_t number);
 
   // Returns whether the batch may be appended, and otherwise sets its error.
   bool admit(LockedPartition& locked, const record::BatchView& batch, BatchAppend& append,

@@ -76,6 +76,12 @@ bool is_retry(const EndTransaction& request, const Transaction& current) {
          request.producer.epoch == kLastEpoch && current.epoch == base::ProducerEpoch(0);
 }
 
+void number_decision(Numbers& numbers, const Call& call, bool commit) {
+  if (call.numbers_markers || numbers.last != 0)
+    numbers.last = std::max(numbers.last + 1, call.wall_ms);
+  if (commit) numbers.last_commit = std::max<std::int64_t>(numbers.last, 1);
+}
+
 bool matches(const Transaction& current, bool commit) {
   return commit ? current.is(State::kCompleteCommit) || current.is(State::kPrepareCommit)
                 : current.is(State::kCompleteAbort) || current.is(State::kPrepareAbort);
@@ -156,6 +162,8 @@ void TxnCoordinator::handle(const Call& call, const EndTransaction& request, Out
     given = next.next_producer_id != kNoProducerId
                 ? Producer{next.next_producer_id, base::ProducerEpoch(0)}
                 : Producer{next.producer_id, next.epoch};
+  } else {
+    number_decision(next.numbers, call, request.commit);
   }
   if (!current->is(State::kOngoing)) {
     next.partitions.clear();
@@ -176,10 +184,11 @@ void TxnCoordinator::prepare(Transaction next, bool commit, base::WallMs wall_ms
 }
 
 // The partitions may have later transactions of the producer, in any epoch. Only a commit marker of
-// version 2 cannot end one of those. Leaders report what the other markers abort.
+// version 2, or with a number, cannot end one of those. Leaders report what the other markers
+// abort.
 void TxnCoordinator::retire(Transaction next, base::WallMs wall_ms, Output& out) {
-  const bool commits =
-      next.is(State::kPrepareCommit) && next.client_version >= kEpochPerTransaction;
+  const bool commits = next.is(State::kPrepareCommit) &&
+                       (next.client_version >= kEpochPerTransaction || next.numbers.last != 0);
   next.retires_producer = commits;
   if (!commits) next.retire_producer();
   if (next.is_open()) return prepare(std::move(next), commits, wall_ms, out);
@@ -196,7 +205,10 @@ void TxnCoordinator::order_markers(Transaction& transaction, Output& out) {
                     .commit = transaction.is(State::kPrepareCommit),
                     .transaction_version = transaction.client_version,
                     .partitions = {transaction.partitions.begin(), transaction.partitions.end()},
-                    .last_aborts = transaction.last_aborts};
+                    .last_aborts = transaction.last_aborts,
+                    .is_unclean = transaction.retires_producer};
+  if (transaction.client_version < kEpochPerTransaction && !MUTANT("txn-markers-lack-numbers"))
+    order.numbers = transaction.numbers;
   if (transaction.last_append <= committed_ || MUTANT("txn-marks-before-prepared")) {
     return out.markers.push_back(std::move(order));
   }

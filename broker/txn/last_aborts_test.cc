@@ -82,5 +82,34 @@ TEST(LastAborts, AnUncleanCoordinatorRetiresAllProducers) {
   }
 }
 
+// Goal: numbers rise while the clock stands still, and let an unclean coordinator complete a
+// commit.
+TEST(TransactionNumbers, LetAnUncleanCoordinatorCommit) {
+  Bench bench;
+  const Producer owner = bench.init("x").producer;
+  const auto decide = [&](bool commit) {
+    bench.write_markers();
+    bench.add("x", owner);
+    bench.end("x", owner, commit);
+    bench.restart();
+    return bench.orders.at(0).numbers;
+  };
+  EXPECT_EQ(decide(true), (Numbers{0, 1}));
+  bench.numbers_markers = true;
+  const base::WallMs now = bench.wall();
+  EXPECT_EQ(decide(true), (Numbers{now, now}));
+  EXPECT_EQ(decide(false), (Numbers{now + 1, now}));
+  bench.numbers_markers = false;  // Restored controllers may have an earlier feature version.
+  EXPECT_EQ(decide(true), (Numbers{now + 2, now + 2}));
+  for (const bool is_unclean : {true, false}) {
+    bench.restart(is_unclean);
+    const MarkerOrder& order = bench.orders.at(0);
+    EXPECT_TRUE(order.commit && order.is_unclean);
+    EXPECT_EQ(order.numbers.last, now + 2);
+  }
+  bench.write_markers();
+  EXPECT_EQ(bench.add("x", owner), ErrorCode::kProducerFenced);
+}
+
 }  // namespace
 }  // namespace broker::txn::testing

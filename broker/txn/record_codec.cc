@@ -44,6 +44,7 @@ std::optional<Transaction> load(const std::string& id, const wire::TransactionLo
                   .started_ms = saved.transaction_start_timestamp_ms,
                   .updated_ms = saved.transaction_last_update_timestamp_ms,
                   .client_version = saved.client_transaction_version,
+                  .numbers = {saved.moldau_number, saved.moldau_last_commit},
                   .retires_producer = saved.moldau_retires_producer};
   if (saved.transaction_partitions) {
     for (const auto& topic : *saved.transaction_partitions) {
@@ -72,7 +73,9 @@ Record encode_transaction(const Transaction& transaction) {
                                   .transaction_last_update_timestamp_ms = transaction.updated_ms,
                                   .transaction_start_timestamp_ms = transaction.started_ms,
                                   .client_transaction_version = transaction.client_version,
-                                  .moldau_retires_producer = transaction.retires_producer};
+                                  .moldau_retires_producer = transaction.retires_producer,
+                                  .moldau_number = transaction.numbers.last,
+                                  .moldau_last_commit = transaction.numbers.last_commit};
   // As Kafka has it: none at all in Empty, a list, maybe an empty one, in every other state.
   if (!transaction.is(State::kEmpty)) {
     auto& topics = saved.transaction_partitions.emplace();

@@ -30,7 +30,7 @@ class Bench : public CoordinatorBench<TxnCoordinator, Output> {
 
   template <class Request>
   Token send(const Request& request) {
-    return submit(Call{}, request);
+    return submit(Call{.numbers_markers = numbers_markers}, request);
   }
 
   ProducerAnswer init(const std::string& id, std::optional<Producer> expected = std::nullopt,
@@ -85,6 +85,7 @@ class Bench : public CoordinatorBench<TxnCoordinator, Output> {
   }
 
   bool auto_id = true;
+  bool numbers_markers = false;
   std::int64_t next_producer_id = 1'000;
 
   std::vector<MarkerOrder> orders;  // out, not done

@@ -51,6 +51,15 @@ using LastAborts = std::map<TopicPartition, base::Bytes>;
 // Returns no bytes if there is no such marker.
 base::Bytes last_abort_in(const LastAborts& aborts, const TopicPartition& at);
 
+// In version 1 of the protocol, only these numbers tell the transactions of an epoch apart. They
+// rise, and are at least the time of the decision, so a coordinator that has gone back repeats
+// none.
+struct Numbers {
+  std::int64_t last = 0;         // It is 0 until the feature version allows numbers in markers.
+  std::int64_t last_commit = 0;  // It is 0 without a commit, and 1 for a commit without a number.
+  friend bool operator==(const Numbers&, const Numbers&) = default;
+};
+
 struct Transaction {
   std::string id;
   State state = State::kEmpty;
@@ -64,7 +73,8 @@ struct Transaction {
   base::WallMs updated_ms = 0;
   std::int16_t client_version = 0;  // transaction version by which it was last moved
   LastAborts last_aborts;           // These are the aborts of the present epoch.
-  bool retires_producer = false;    // retire_producer() follows once the markers are written.
+  Numbers numbers;
+  bool retires_producer = false;  // retire_producer() follows once the markers are written.
 
   // Not in the log.
   std::optional<base::Instant> started_at;    // by the clock that does not jump

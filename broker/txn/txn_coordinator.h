@@ -35,6 +35,7 @@ struct Call {
   Token token;
   base::Instant now;  // never goes backwards
   base::WallMs wall_ms = 0;
+  bool numbers_markers = false;  // The feature version allows Numbers::last.
 };
 
 // Append as one batch, in order of number. If that fails the owner calls fail(), drops the shard
@@ -61,6 +62,8 @@ struct MarkerOrder {
   std::int16_t transaction_version = 0;
   std::vector<TopicPartition> partitions;
   LastAborts last_aborts;
+  Numbers numbers;
+  bool is_unclean = false;  // The coordinator may have lost later transactions of the producer.
 };
 
 // ---- requests

@@ -46,7 +46,9 @@ void write_txn_markers(Context& context, const wire::WriteTxnMarkersRequest& req
     TxnMarker marker{.producer = producer_of(asked.producer_id, asked.producer_epoch),
                      .commit = asked.transaction_result,
                      .coordinator_epoch = asked.coordinator_epoch,
-                     .transaction_version = asked.transaction_version};
+                     .transaction_version = asked.transaction_version,
+                     .numbers = {asked.moldau_number, asked.moldau_last_commit},
+                     .is_unclean = asked.moldau_unclean};
     for (const auto& topic : asked.topics) {
       // Each entry copies the name, so the broker's own partitions bound the memory.
       for (const auto& each : topic.moldau_last_aborts) {
