@@ -15,6 +15,9 @@ from harness.wait import until, until_equal
 from tiered.backups import TIERED, await_bucket, consume, lose, new_node, output, reported
 from tiered.raw_topic import LATEST, WAIT, RawTopic, RawTransactions
 
+SMALL_COORDINATORS = {"transaction.state.log.num.partitions": "1", "min.insync.replicas": "1",
+                      "transaction.state.log.min.isr": "1", "offsets.topic.num.partitions": "1"}
+
 
 def run_application(node: Moldau, transactional_id: str, value: str) -> None:
     producer = Producer({"bootstrap.servers": node.bootstrap, "transactional.id": transactional_id, "log_level": 0})
@@ -68,8 +71,7 @@ def applications_restart_after_a_snapshot(sites: TieredSites) -> None:
 def lost_abort_is_not_committed(case: str, sites: TieredSites) -> None:
     """Broker 2 misses the abort of a record and an offset. It then is elected, or returns to a snapshot."""
     is_unclean = "unclean" in case
-    cluster = sites.new_cluster(3, 1, {"transaction.state.log.num.partitions": "1", "min.insync.replicas": "1",
-                                       "transaction.state.log.min.isr": "1", "offsets.topic.num.partitions": "1"})
+    cluster = sites.new_cluster(3, 1, SMALL_COORDINATORS)
     cluster.start()
     commands = sites.commands(cluster.broker(1).bootstrap)
     commands.run("topic", "create", "events", "input")
@@ -130,6 +132,48 @@ def lost_abort_is_not_committed(case: str, sites: TieredSites) -> None:
                 lambda: sorted(loss["topic"] for loss in reported(commands)), sorted(topics))
 
 
+def commit_meets_an_unclean_election(topic: str, sites: TieredSites) -> None:
+    """Broker 2 misses the end of a commit, and is elected for `topic`."""
+    cluster = sites.new_cluster(3, 1, SMALL_COORDINATORS)
+    cluster.start()
+    commands = sites.commands(cluster.broker(1).bootstrap)
+    commands.run("topic", "create", "events")
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "job", "log_level": 0})
+    producer.init_transactions(WAIT)
+    commands.run("partition", "move", "events", "0", "--to", "3,2", "--yes")
+    commands.run("partition", "move", "__transaction_state", "0", "--to", "1" if topic == "events" else "3,2", "--yes")
+
+    def write(value: str) -> None:
+        producer.begin_transaction()
+        producer.produce("events", value, partition=0)
+        equal(producer.flush(WAIT), 0, "the unsent records")
+
+    def elect() -> None:
+        commands.run("config", "set", "topic", topic, "unclean.leader.election.enable=true")
+        lose(cluster.broker(3))
+        cluster.broker(2).start()
+
+    if topic == "events":
+        write("committed")
+        cluster.broker(2).stop()
+        producer.commit_transaction(WAIT)
+        until("the commit is complete", WAIT, lambda: "CompleteCommit" in commands.run("txn", "describe", "job"))
+        elect()
+        write("aborted")
+        producer.abort_transaction(WAIT)
+    else:
+        commands.run("partition", "move", "events", "0", "--to", "1", "--yes")
+        write("committed")
+        cluster.broker(1).stop()
+        producer.commit_transaction(WAIT)
+        cluster.broker(2).stop()
+        commands = sites.commands(cluster.bootstrap)
+        elect()
+        cluster.broker(1).start()
+        until_equal("the committed records", WAIT, lambda: consume(commands, "events"), "committed\n")
+    until_equal("the losses", WAIT, lambda: [loss["topic"] for loss in reported(commands)], [topic])
+
+
 def run_transactions(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "transactions: restarted applications work after a return to a volume snapshot",
               applications_restart_after_a_snapshot, long=True)
@@ -137,3 +181,7 @@ def run_transactions(suite: Suite, sites: TieredSites) -> None:
                  "an unclean coordinator"):
         sites.run(suite, f"transactions: a lost abort is not committed with {case}",
                   functools.partial(lost_abort_is_not_committed, case), long=True)
+    sites.run(suite, "transactions: an abort after a lost commit marker reports the loss",
+              functools.partial(commit_meets_an_unclean_election, "events"), long=True)
+    sites.run(suite, "transactions: an unclean coordinator completes a prepared commit",
+              functools.partial(commit_meets_an_unclean_election, "__transaction_state"), long=True)

@@ -206,8 +206,10 @@ constexpr Defect kDefects[] = {
     {"tier-trusts-a-restarted-log", 39, sim::run_tiered_operations},
     {"tier-failback-starts-over", 1, sim::run_tiered_failback},
     {"link-passes-gap-without-markers", 12, sim::run_tiered_gaps},
-    {"txn-continues-after-lost-abort", 1, sim::run_tiered_unclean},
-    {"txn-aborts-before-its-report", 1, sim::run_tiered_unclean},
+    {"txn-continues-after-lost-abort", 4, sim::run_tiered_unclean},
+    {"txn-aborts-before-its-report", 4, sim::run_tiered_unclean},
+    {"txn-hides-a-lost-commit", 8, sim::run_tiered_unclean},
+    {"txn-markers-lack-numbers", 2, sim::run_tiered_unclean},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
     {"tier-recovery-drops-remote-epochs", 23, sim::run_tiered},
     // throttles

@@ -28,16 +28,17 @@ class TxnWriter : public Keeper {
     begin();
   }
   // It is done again afterwards.
-  void abort() {
-    is_done_ = commits_ = pauses_in_transaction = false;
-    is_finishing_ = has_committed_ = true;
+  void end_paused(bool commit) {
+    commits_ = commit;
+    is_done_ = pauses_in_transaction = false;
+    is_finishing_ = has_committed_ = has_aborted_ = true;
     end();
   }
 
   bool deletes_records = true;
   // With this, it uses version 1 of the protocol, and repeats a refused batch as librdkafka does.
   bool keeps_epoch = false;
-  // With this, it is done after the next batch, and abort() ends that transaction.
+  // With this, it is done after the next batch, and end_paused() ends that transaction.
   bool pauses_in_transaction = false;
 
  private:

@@ -28,34 +28,88 @@ class TieredUnclean : private TieredCluster {
     writer_->deletes_records = false;
     writer_->keeps_epoch = random.chance(2, 3);
     world.run_for(std::chrono::seconds(2));
-    writer_->pauses_in_transaction = true;
-    if (!await("an open transaction", [this] { return writer_->is_done(); })) return;
+    if (!open_transaction()) return;
     BrokerMachine& outdated = any_broker();
+    if (random.chance(1, 3)) return lose_completion(outdated, random.chance(1, 2));
     stop(outdated, false);
-    writer_->abort();
-    await("the abort", [this] {
+    const bool commits = random.chance(1, 3);
+    writer_->end_paused(commits);
+    await("the marker", [this] {
       return writer_->is_done() && leader_of(topic_) != nullptr &&
              !has_open_transaction(*leader_of(topic_));
     });
     world.run_for(std::chrono::seconds(5));  // The coordinator completes the transaction.
-    for (const auto& broker : cluster.brokers) {
-      if (broker->up()) stop(*broker, true);
-    }
+    if (!leave_only(outdated)) return;
     forget_from(topic_, 0);
-    outdated.start();
-    if (!await("the replica opening", [&] { return replica_on(outdated, topic_) != nullptr; }))
-      return;
-    go_on_with(outdated, random.chance(1, 3));
+    commits ? abort_after_lost_commit(outdated) : go_on_with(outdated, random.chance(1, 3));
   }
 
  private:
+  bool open_transaction() {
+    writer_->pauses_in_transaction = true;
+    if (writer_->is_done()) writer_->resume();
+    return await("an open transaction", [this] { return writer_->is_done(); });
+  }
+
+  bool leave_only(BrokerMachine& outdated) {
+    for (const auto& broker : cluster.brokers) {
+      if (broker->up()) stop(*broker, true);
+    }
+    outdated.start();
+    return await("the replica opening", [&] { return replica_on(outdated, topic_) != nullptr; });
+  }
+
+  void elect(const std::string& topic) {
+    alter(topic, {{"unclean.leader.election.enable", "true"}});
+    await("the election in " + topic, [&] { return leader_of(topic) != nullptr; });
+  }
+
+  // The elected coordinator has a prepared commit. It completes that, and commits nothing later.
+  void lose_completion(BrokerMachine& outdated, bool has_later_transaction) {
+    BrokerMachine& other = *cluster.brokers[cluster.brokers[0].get() == &outdated ? 1 : 0];
+    settle(state_topic_);
+    alter(topic_, {{"min.insync.replicas", "3"}, {"moldau.durability", "fsync"}});
+    stop(other, false);
+    world.run_for(std::chrono::seconds(5));
+    writer_->end_paused(true);
+    if (!await("the commit", [this] { return writer_->is_done(); })) return;
+    stop(outdated, false);
+    other.start();
+    if (has_later_transaction) {
+      alter(topic_, {{"min.insync.replicas", "2"}});
+      if (!open_transaction()) return;
+    }
+    world.run_for(std::chrono::seconds(5));
+    if (!leave_only(outdated)) return;
+    elect(state_topic_);
+    start_all();
+    settle(topic_);
+    world.run_for(std::chrono::seconds(10));
+    expect(has_open_transaction(outdated) == has_later_transaction,
+           "the coordinator has not ended just its own transaction");
+    const meta::Image& image = watch.image();
+    expect(!image.losses().empty() && meta::losses_of(image, image.topic(topic_)->id, 0).empty(),
+           "the losses are not those of the coordinators");
+    if (!has_later_transaction) read_all(topic_, true);
+  }
+
+  void abort_after_lost_commit(BrokerMachine& outdated) {
+    const bool was_open = has_open_transaction(outdated);
+    elect(topic_);
+    start_all();
+    settle(topic_);
+    if (!open_transaction()) return;
+    writer_->end_paused(false);
+    await("the abort", [&] { return writer_->is_done() && !has_open_transaction(outdated); });
+    world.run_for(std::chrono::seconds(2));
+    expect(watch.image().losses().size() == (was_open ? 2 : 1),
+           "no loss names the committed records");
+  }
+
   void go_on_with(BrokerMachine& outdated, bool has_unclean_coordinator) {
     const bool was_open = has_open_transaction(outdated);
     alter(topic_, {{"unclean.leader.election.enable", "true"}});
-    if (has_unclean_coordinator) {
-      alter(state_topic_, {{"unclean.leader.election.enable", "true"}});
-      await("the coordinator's election", [this] { return leader_of(state_topic_) != nullptr; });
-    }
+    if (has_unclean_coordinator) elect(state_topic_);
     await("the election", [this] { return leader_of(topic_) != nullptr; });
     start_all();
     settle(topic_);
