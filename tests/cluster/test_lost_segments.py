@@ -21,7 +21,7 @@ def lose(broker, index):
 def stopped_with_transactions(site):
     """Broker 3 is the only one in the ISR. Each segment has a marker of a transaction that began in the one before."""
     cluster = site.cluster()
-    cluster.create("orders", "internal.segment.bytes=240", "min.insync.replicas=1")
+    cluster.create("orders", "internal.segment.bytes=256", "min.insync.replicas=1")
     cluster.client("transactions", "orders", "0")
     cluster.moldau("topic", "alter", "orders", "-c", SMALL_SEGMENTS)
     cluster.produce("orders", LATER)
