@@ -6,9 +6,7 @@
 #include "common/base/mutant.h"
 
 namespace broker {
-namespace {
 
-// Returns the first batch that ends above `offset`, or no bytes if the log has none.
 io::IoResult<base::Bytes> read_batch(Log& log, base::Offset offset) {
   if (offset < log.local_start_offset()) return base::Bytes();
   const auto slice = log.read(
@@ -21,8 +19,6 @@ io::IoResult<base::Bytes> read_batch(Log& log, base::Offset offset) {
   bytes.resize(*got);
   return bytes;
 }
-
-}  // namespace
 
 void answer_duplicate(Log& log, const ProducerBatch& known, record::TimestampType timestamp_type,
                       BatchAppend& append) {

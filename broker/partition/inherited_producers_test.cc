@@ -158,14 +158,25 @@ TEST_F(InheritedProducers, MayBeLaterThanAForgottenMarker) {
   };
   constexpr std::int64_t kRecent = std::int64_t{1} << 60;
   ASSERT_EQ(write(5, 0), kNone);
+  EXPECT_FALSE(is_suspect(71)) << "no records precede sequence 0";
+  ASSERT_EQ(mark(5, 3), kNone);
+  ASSERT_EQ(write(5, 1), kNone);
   EXPECT_FALSE(is_suspect(kRecent));
   EXPECT_TRUE(is_suspect(71));
   ASSERT_EQ(mark(5, 3, 70), kNone);
-  ASSERT_EQ(write(5, 1), kNone);
+  ASSERT_EQ(write(5, 2), kNone);
   elect_and_open(1);
   EXPECT_FALSE(is_suspect(71));
-  ASSERT_EQ(write(5, 2), kNone);
+  ASSERT_EQ(write(5, 3), kNone);
   EXPECT_TRUE(is_suspect(71));
+
+  ASSERT_EQ(mark(5, 3, 80), kNone);
+  base::Bytes offsets =
+      test::batch_bytes({.epoch = 5, .sequence = -1, .transactional = true, .timestamp = 90});
+  BatchAppend batch{.batch = offsets};
+  leader().partition->append(batch, 1000, AppendOrigin::kCoordinator);
+  EXPECT_TRUE(is_suspect(89));
+  EXPECT_FALSE(is_suspect(90));
 }
 
 // Goal: each leader asks the coordinator once before it continues a transaction.

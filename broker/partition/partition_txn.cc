@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/partition/duplicate.h"
 #include "broker/partition/locked_partition.h"
 #include "broker/producer/log_position.h"
 #include "common/base/mutant.h"
@@ -51,12 +52,24 @@ bool is_before_unclean_election(const LockedPartition& locked, base::Offset offs
 }
 
 // Idle producers are forgotten, and a new replica does not see the markers that are deleted.
-bool may_have_forgotten(const LockedPartition& locked, base::WallMs marker_time) {
+bool may_lack_marker(const LockedPartition& locked, base::WallMs marker_time) {
   const Log& log = *locked.log;
-  const std::int64_t kept_ms = std::min<std::int64_t>(log.config().producer_id_expiration_ms,
-                                                      locked.config->delete_retention_ms);
+  const std::int64_t age_ms = locked.services.clock->wall_ms() - marker_time;
   return log.start_offset().value() > 0 || log.producers().is_full() ||
-         marker_time < locked.services.clock->wall_ms() - kept_ms;
+         locked.state.role().protected_from > base::LeaderEpoch(0) ||
+         age_ms > log.config().producer_id_expiration_ms ||
+         (log.config().compacted && age_ms > locked.config->delete_retention_ms);
+}
+
+// Returns whether the open transaction can follow records of which the entry knows no marker.
+bool may_follow_others(Log& log, const ProducerEntry& entry, base::WallMs marker_time) {
+  // Group offsets have no sequence, but their timestamps are a broker's.
+  if (entry.last_sequence() == record::kNoSequence) return entry.last_timestamp > marker_time;
+  if (entry.ended_number != 0) return false;
+  const base::Bytes bytes =
+      read_batch(log, *entry.current_txn_first_offset).value_or(base::Bytes());
+  const auto first = record::BatchView::parse(bytes);
+  return !first || first->base_sequence() != 0;
 }
 
 }  // namespace
@@ -152,8 +165,8 @@ std::optional<ProducerEntry> PartitionTxns::find_possibly_later(base::ProducerId
   const bool spans_election =
       is_before_unclean_election(locked, *entry->current_txn_first_offset) &&
       !is_before_unclean_election(locked, last_offset_in_transaction(*entry));
-  const bool is_unknown =
-      spans_election || (entry->ended_number == 0 && may_have_forgotten(locked, number));
+  const bool is_unknown = spans_election || (may_lack_marker(locked, number) &&
+                                             may_follow_others(*locked.log, *entry, number));
   return is_unknown ? std::optional(*entry) : std::nullopt;
 }
 

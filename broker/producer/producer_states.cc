@@ -209,6 +209,9 @@ void ProducerStates::apply_data(Slot& slot, const record::BatchView& batch) {
     entry.coordinator_epoch = -1;
   }
   if (entry.producer_epoch != batch.producer_epoch()) entry.begin_epoch(batch.producer_epoch());
+  // Compaction has removed batches, and perhaps their marker.
+  if (batch.has_sequence() && !follows(entry.last_sequence(), batch.base_sequence()))
+    entry.ended_number = 0;
   entry.add_batch({.last_sequence = batch.last_sequence(),
                    .last_offset = batch.last_offset(),
                    .offset_delta = batch.last_offset_delta(),

@@ -162,6 +162,9 @@ TEST(ProducerSnapshot, KeepsTheTransactionNumber) {
   apply_and_restart(
       batch_bytes({.producer_id = 0, .epoch = 1, .transactional = true, .base_offset = 4}));
   EXPECT_TRUE(takes(1, 60));
+  apply_and_restart(marker_bytes(0, 1, true, 5, 0, 80));
+  apply_and_restart(batch_bytes({.producer_id = 0, .epoch = 1, .sequence = 2, .base_offset = 8}));
+  EXPECT_EQ(states.find(ProducerId(0))->ended_number, 0) << "a later marker may be compacted away";
 }
 
 }  // namespace

@@ -6,6 +6,7 @@ import subprocess
 import time
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient
 
 from harness.checks import equal
 from harness.minio import TieredSites
@@ -163,6 +164,11 @@ def commit_meets_an_unclean_election(topic: str, sites: TieredSites) -> None:
         producer.abort_transaction(WAIT)
     else:
         commands.run("partition", "move", "events", "0", "--to", "1", "--yes")
+        # The leader must not assume that a marker was among the deleted records.
+        commands.run("produce", "events", lines="deleted\n")
+        admin = AdminClient({"bootstrap.servers": cluster.bootstrap, "log_level": 0})
+        for deletion in admin.delete_records([TopicPartition("events", 0, 1)]).values():
+            deletion.result(WAIT)
         write("committed")
         cluster.broker(1).stop()
         producer.commit_transaction(WAIT)
