@@ -143,6 +143,9 @@ std::int64_t dump_producer_snapshot(std::string_view name, base::BytesView bytes
     writer.problem(2, fmt::format("checksum {} in the file, {} of its bytes", snapshot.crc,
                                   base::crc32c(bytes.subspan(kCovered))));
   }
+  // These entries hold transaction numbers, and are not producers.
+  std::erase_if(snapshot.producer_entries,
+                [](const auto& each) { return each.producer_id < 0 && each.last_offset < 0; });
   for (const auto& producer : snapshot.producer_entries) {
     if (options.summary) break;
     writer.entry("entry", {{"producerId", producer.producer_id},

@@ -6,6 +6,8 @@
 
 #include "common/record/builder.h"
 #include "common/record/control.h"
+#include "common/wire/msg/producer_snapshot.h"
+#include "common/wire/writer.h"
 
 namespace cli {
 namespace {
@@ -55,6 +57,22 @@ TEST(LogDump, ShowsBatchesAndRecords) {
   EXPECT_TRUE(dumped.text.contains("| offset: 2 CreateTime: 1000 keySize: 3 valueSize: 6"));
   EXPECT_TRUE(dumped.text.contains("payload: value\\n\n")) << dumped.text;
   EXPECT_TRUE(dumped.text.contains("summary: batches: 2 records: 3 firstOffset: 0 lastOffset: 2"));
+}
+
+// Goal: a transaction number is shown with its marker, and is no producer in a snapshot.
+TEST(LogDump, KnowsTransactionNumbers) {
+  const base::Bytes marker =
+      record::build_end_txn_marker({.number = 70}, base::ProducerId(1), base::ProducerEpoch(0), 1);
+  EXPECT_TRUE(dump_log(marker, {.records = true}).text.contains("transactionNumber: 70"));
+  const wire::ProducerSnapshot snapshot{
+      .producer_entries = {{.producer_id = 1, .last_offset = -1},
+                           {.producer_id = -9, .last_offset = -1}}};
+  wire::Writer file;
+  file.write_number(std::int16_t{1});
+  snapshot.encode(file, 1);
+  const Dumped dumped =
+      run([&](const DumpOut& out) { return dump_producer_snapshot("s", file.take(), {}, out); });
+  EXPECT_TRUE(dumped.text.contains("producers: 1 ")) << dumped.text;
 }
 
 // Goal: in JSON every line is an object that names the file. Method: parse them all.

@@ -99,6 +99,7 @@ Json control_facts(const record::BatchView& batch) {
   if (auto marker = record::parse_end_txn_marker(batch)) {
     facts["endTxnMarker"] = marker->commit ? "COMMIT" : "ABORT";
     facts["coordinatorEpoch"] = marker->coordinator_epoch;
+    if (marker->number > 0) facts["transactionNumber"] = marker->number;
   } else if (auto type = record::parse_control_type(batch)) {
     facts["controlType"] = static_cast<int>(*type);
   } else {
