@@ -110,6 +110,8 @@ def runs_beside(old, sites):
               lambda: commands.run("cluster", "health", code=None).startswith("healthy"))
         equal(consume(commands, "orders"), lines(0, 10 * len(times)), "the records")
     check("needs feature version" in commands.run("loss", "list", code=1), "no losses are recorded yet")
+    until("the restarted controller has a heartbeat of each broker", link.TIMEOUT,
+          lambda: "upgrade finalize`" in commands.run("cluster", "upgrade", "status"))
     commands.run("cluster", "upgrade", "finalize", "--yes")
     await_bucket(cluster.brokers)
     for count, time in enumerate(times, 1):
