@@ -69,6 +69,16 @@ TEST_F(EarlyBatch, NotForLong) {
   EXPECT_EQ(append(two, 3, 8), ErrorCode::kNone);
 }
 
+// Goal: a gap that the leader has caused by refusing a batch does not make the client start again.
+TEST_F(EarlyBatch, BehindARefusedOne) {
+  ASSERT_EQ(append(one, 0), ErrorCode::kNone);
+  base::Bytes bytes = test::batch_bytes({.producer_id = 7, .sequence = 2});
+  BatchAppend batch{.batch = bytes, .follows_refused = true};
+  one.partition->append(batch, 1000);
+  EXPECT_EQ(batch.error, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(append(one, 2), ErrorCode::kOutOfOrderSequenceNumber);
+}
+
 // Goal: a partition's first leader follows nobody.
 TEST_F(EarlyBatch, NotWithTheFirstLeader) {
   EXPECT_EQ(append(one, 3, 8), ErrorCode::kNone);

@@ -84,7 +84,9 @@ bool admit_batch(LockedPartition& locked, BatchAppend& append, AppendOrigin orig
                      "first one";
     return false;
   }
-  if (append.follows_refused && verdict.gap && verdict.kind == ProducerVerdict::Kind::kAppend) {
+  // Outside transactions, OUT_OF_ORDER_SEQUENCE_NUMBER would do the same harm as in is_early().
+  if (append.follows_refused && verdict.gap &&
+      (verdict.kind == ProducerVerdict::Kind::kAppend || !view.is_transactional())) {
     append.error = ErrorCode::kNotLeaderOrFollower;
     append.message = locked.partition.name().to_string() +
                      " waits for an earlier batch of this producer, which it has refused";
