@@ -14,10 +14,12 @@ using OpenTxns = std::vector<const ProducerEntry*>;
 // Damage in one place takes away at most one of three signs.
 bool looks_like_marker(const record::BatchView& batch) {
   if (!is_marker_size(batch.total_size())) return false;
-  constexpr std::string_view kAfterLength("\0\0\0\x08\0\0", 6);
+  constexpr std::string_view kPlainStart("\x20\0\0\0\x08\0\0", 7);
+  constexpr std::string_view kNumberedStart("\x30\0\0\0\x08\0\0", 7);
+  const auto record_start = batch.total_size() == kTxnMarkerSize ? kPlainStart : kNumberedStart;
   const int signs = int{batch.is_control()} +
                     int{batch.has_producer_id() && !batch.has_sequence()} +
-                    int{base::as_text(batch.records()).substr(1).starts_with(kAfterLength)};
+                    int{base::as_text(batch.records()).starts_with(record_start)};
   return signs >= 2 && !has_lost_header(batch);
 }
 

@@ -56,6 +56,7 @@ TEST_F(DamagedCopy, RebuildsAMarkerFromTheLeadersIndex) {
   EXPECT_EQ(effect(commit_of(999), {second, second}), "commits 1");
   EXPECT_EQ(effect(commit_of(2), {none, none}), "commits 2");
   EXPECT_EQ(effect(commit_of(1, 7), {second, none}), "aborts 2");
+  EXPECT_EQ(effect(commit_of(-1, 7), {second, none}), "aborts 2") << "its record shows the marker";
 }
 
 // Goal: nothing is guessed that could expose aborted records or leave a transaction open.
