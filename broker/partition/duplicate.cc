@@ -44,6 +44,15 @@ void answer_duplicate(Log& log, const ProducerBatch& known, record::TimestampTyp
                      ". Two producers may have the same producer ID.";
     return;
   }
+  // A coordinator that has gone back gives an epoch out again, and its new owner may well send the
+  // same records. They would not be part of its transaction.
+  const auto open = log.producers().find(sent.producer_id())->current_txn_first_offset;
+  if (sent.is_transactional() && sent.base_sequence() == 0 &&
+      (!open || known.last_offset < *open)) {
+    append.error = wire::ErrorCode::kOutOfOrderSequenceNumber;
+    append.message = "The batch repeats one of a transaction that has ended.";
+    return;
+  }
   append.base_offset = known.first_offset();
   append.end_offset =
       MUTANT("node-acks-duplicates-at-once") ? base::Offset(0) : known.last_offset + 1;
