@@ -179,6 +179,35 @@ TEST_F(InheritedProducers, MayBeLaterThanAForgottenMarker) {
   EXPECT_FALSE(is_suspect(90));
 }
 
+// Goal: only the leader tells a coordinator what it has missed, and inherited epochs do not count.
+TEST_F(InheritedProducers, ShowTheirUnknownEpochs) {
+  const auto unknown = [this](std::int16_t epoch, int replica = 1) {
+    return at(replica)
+        .partition->txns.unknown_epoch(base::ProducerId(1), base::ProducerEpoch(epoch))
+        .transform([](auto found) { return found.value(); });
+  };
+  inherit();
+  EXPECT_EQ(unknown(2), -1);
+  ASSERT_EQ(write(2, 0), kNone);
+  EXPECT_EQ(unknown(2), 2);
+  EXPECT_EQ(unknown(3), -1);
+  ASSERT_EQ(mark(2, 3), kNone);
+  EXPECT_EQ(unknown(2), -1);
+  EXPECT_EQ(unknown(1), 2);
+  EXPECT_EQ(unknown(1, 2), std::nullopt);
+}
+
+// Goal: the second owner of an epoch gets no acknowledgement for the first owner's equal batch.
+TEST_F(InheritedProducers, RepeatNoFirstBatchOfAnEndedTransaction) {
+  for (int attempt = 0; attempt < 2; ++attempt) ASSERT_EQ(write(5, 0), kNone);
+  ASSERT_EQ(mark(5, 3), kNone);
+  EXPECT_EQ(write(5, 0), kOutOfOrderSequenceNumber);
+  ASSERT_EQ(write(5, 1), kNone);
+  EXPECT_EQ(write(5, 0), kOutOfOrderSequenceNumber);
+  EXPECT_TRUE(leader().partition->txns.begin_verification(base::ProducerId(1),
+                                                          base::ProducerEpoch(5), true));
+}
+
 // Goal: each leader asks the coordinator once before it continues a transaction.
 TEST_F(InheritedProducers, AreVerifiedAgainByANewLeader) {
   const auto is_open = [this] {

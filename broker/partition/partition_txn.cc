@@ -4,6 +4,7 @@
 
 #include "broker/partition/duplicate.h"
 #include "broker/partition/locked_partition.h"
+#include "broker/producer/inherited.h"
 #include "broker/producer/log_position.h"
 #include "common/base/mutant.h"
 #include "common/record/control.h"
@@ -75,10 +76,12 @@ bool may_follow_others(Log& log, const ProducerEntry& entry, base::WallMs marker
 }  // namespace
 
 std::optional<TxnGuard> PartitionTxns::begin_verification(base::ProducerId producer_id,
-                                                          base::ProducerEpoch epoch) {
+                                                          base::ProducerEpoch epoch,
+                                                          bool begins_epoch) {
   LockedPartition locked(partition_);
   // While one request asks, those behind it keep their place by standing in line.
-  if (is_open_in_leadership(locked, producer_id, epoch) && !guards(locked).is_held(producer_id)) {
+  if (!begins_epoch && is_open_in_leadership(locked, producer_id, epoch) &&
+      !guards(locked).is_held(producer_id)) {
     return std::nullopt;
   }
   return guards(locked).take(producer_id);
@@ -168,6 +171,19 @@ std::optional<ProducerEntry> PartitionTxns::find_possibly_later(base::ProducerId
   const bool is_unknown = spans_election || (may_lack_marker(locked, number) &&
                                              may_follow_others(*locked.log, *entry, number));
   return is_unknown ? std::optional(*entry) : std::nullopt;
+}
+
+std::optional<base::ProducerEpoch> PartitionTxns::unknown_epoch(base::ProducerId producer_id,
+                                                                base::ProducerEpoch epoch) {
+  LockedPartition locked(partition_);
+  if (locked.refusal() != ErrorCode::kNone || locked.state.leadership()->awaits_comparison())
+    return std::nullopt;
+  const ProducerEntry* entry = locked.log->producers().find(producer_id);
+  const bool is_unknown =
+      entry != nullptr && !locked.state.role().is_mirror &&
+      entry->coordinator_epoch != kInheritedCoordinatorEpoch &&
+      (entry->producer_epoch > epoch || is_open(locked.log->producers(), producer_id, epoch));
+  return is_unknown ? entry->producer_epoch : base::ProducerEpoch(-1);
 }
 
 ProducerVerdict PartitionTxns::check_marker(base::ProducerId producer_id, base::ProducerEpoch epoch,

@@ -22,9 +22,9 @@ class PartitionTxns {
   // Nothing if has_verified_transaction() holds for the producer: append. Otherwise the request
   // waits in the producer's line with this guard, until end_verification(). At the front it asks
   // the coordinator, unless an earlier request has opened the transaction; its batch carries the
-  // guard.
+  // guard. An epoch's first batch always asks, because the epoch may have been given out twice.
   std::optional<TxnGuard> begin_verification(base::ProducerId producer_id,
-                                             base::ProducerEpoch epoch);
+                                             base::ProducerEpoch epoch, bool begins_epoch = false);
   void end_verification(base::ProducerId producer_id, TxnGuard guard);
   // Makes the guard whole again: before the coordinator is asked again.
   void renew_verification(base::ProducerId producer_id, TxnGuard guard);
@@ -50,6 +50,11 @@ class PartitionTxns {
   // transaction `number`, although check_marker() knows of no marker in between.
   std::optional<ProducerEntry> find_possibly_later(base::ProducerId producer_id,
                                                    std::int64_t number);
+  // The coordinator has `epoch`, and expects no open transaction here. Returns the partition's
+  // epoch if that is later or has one, and otherwise -1. Returns nothing unless this is a serving
+  // leader.
+  std::optional<base::ProducerEpoch> unknown_epoch(base::ProducerId producer_id,
+                                                   base::ProducerEpoch epoch);
   // May such a marker be appended? If so, guards are broken: what asks now asks too late.
   ProducerVerdict check_marker(base::ProducerId producer_id, base::ProducerEpoch epoch,
                                std::int32_t coordinator_epoch, int transaction_version,

@@ -54,6 +54,7 @@ class ProduceOperation final : public PartitionListener,
     bool waiting = false;                     // for its commit
     bool forwarded = false;                   // It is with the forwarder of a cluster link.
     bool in_line = false;                     // behind other batches that may begin a transaction
+    bool begins_epoch = false;                // It is transactional, and has sequence 0.
     std::optional<txn::Producer> unverified;  // waits for the coordinator; append has a guard
     std::vector<wire::ProduceResponse::BatchIndexAndErrorMessage> record_errors;
   };

@@ -52,7 +52,9 @@ bool ProduceOperation::needs_verification(Item& item, const record::BatchView& b
            "the request contains transactional batches of more than one producer");
     return true;
   }
-  const auto guard = item.partition->txns.begin_verification(producer.id, producer.epoch);
+  item.begins_epoch = batch.base_sequence() == 0;
+  const auto guard =
+      item.partition->txns.begin_verification(producer.id, producer.epoch, item.begins_epoch);
   if (!guard) return false;
   // The frame is gone when the answer comes.
   if (item.append.rewritten.empty() && item.append.error == ErrorCode::kNone) {
@@ -96,8 +98,9 @@ void ProduceOperation::on_turn(ErrorCode error) {
   if (error != ErrorCode::kNone) return leave_line(error);
   timeout_.cancel();
   for (Item& item : items_) {
-    if (item.unverified && item.partition->txns.has_verified_transaction(item.unverified->id,
-                                                                         item.unverified->epoch)) {
+    if (item.unverified && !item.begins_epoch &&
+        item.partition->txns.has_verified_transaction(item.unverified->id,
+                                                      item.unverified->epoch)) {
       --unverified_;
       take_verdict(item, ErrorCode::kNone);
     }
