@@ -30,6 +30,7 @@
 #include "broker/share/share_partitions.h"
 #include "broker/telemetry/client_metrics.h"
 #include "broker/tier/tiering.h"
+#include "common/base/calendar.h"
 #include "common/config/number.h"
 #include "common/config/tier_config.h"
 
@@ -70,6 +71,12 @@ void Broker::start(const std::string& cluster_id, std::vector<meta::Listener> li
                    OnRefused refused) {
   started_ = std::move(done);
   refused_ = std::move(refused);
+  // Every new coordinator would fence its producers again until then.
+  if (base::parse_calendar(config_.transaction_fence_before) > node_.started_ms) {
+    return started_(std::unexpected(io::IoError{
+        EINVAL,
+        "moldau.transaction.fence.before is in the future. A time without a zone is in UTC"}));
+  }
   auto left = std::make_shared<io::IoResult<LogDirectories::Left>>();
   home().blocking(
       [this, left] {

@@ -1,14 +1,17 @@
 #include "broker/coordination/txn_shard.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <utility>
 
 #include "broker/coordination/core/byte_limit.h"
 #include "broker/coordination/producer_ids.h"
 #include "broker/coordination/shard_impl.h"
+#include "broker/coordination/txn_checks.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/loss_reports.h"
+#include "common/base/calendar.h"
 #include "common/base/level.h"
 #include "common/record/builder.h"
 
@@ -26,6 +29,20 @@ constexpr milliseconds kCommitTimeout{15'000};
 // Each partition keeps this many idle IDs. For fifty partitions, that is a few megabytes.
 constexpr std::size_t kIdleIdsKept = 200;
 
+meta::Loss lost_decisions(Partition& partition, const std::string& when) {
+  return {
+      .kind = meta::LossKind::kUnclean,
+      .topic = partition.topic(),
+      .topic_id = partition.topic_id(),
+      .partition = partition.index(),
+      .start = partition.bounds().end,
+      .message = when +
+                 ", a transaction coordinator may lack its last decisions, so it has fenced its "
+                 "producers. Restart them, and abort the transactions that `kafka-transactions "
+                 "find-hanging "
+                 "--max-transaction-timeout 0 --broker-id N` lists for each broker."};
+}
+
 // Returns a loss if nothing was written since an unclean election. A log that is not synced has one
 // after every crash of its last replica, which usually loses nothing. From kLossLevel on, the
 // log is synced unless the topic itself says otherwise.
@@ -42,17 +59,7 @@ std::optional<meta::Loss> find_lost_decisions(const meta::Image& image, Partitio
     return last ? *last < unclean : state->leader_epoch == unclean;
   };
   if (!partition.try_log(is_older).value_or(false)) return std::nullopt;
-  return meta::Loss{
-      .kind = meta::LossKind::kUnclean,
-      .topic = partition.topic(),
-      .topic_id = partition.topic_id(),
-      .partition = partition.index(),
-      .start = partition.bounds().end,
-      .message = "In leader epoch " + std::to_string(unclean.value()) +
-                 ", a transaction coordinator may lack its last decisions, so it has fenced its "
-                 "producers. "
-                 "Restart them, and abort the transactions that `kafka-transactions find-hanging "
-                 "--max-transaction-timeout 0 --broker-id N` lists for each broker."};
+  return lost_decisions(partition, "In leader epoch " + std::to_string(unclean.value()));
 }
 
 }  // namespace
@@ -124,21 +131,28 @@ std::unique_ptr<txn::TxnCoordinator> TxnShard::make_core() {
 
 // The first write hides an unclean election from later leaders, so the report comes before it.
 bool TxnShard::may_begin(txn::TxnCoordinator& loaded) {
-  const auto loss = find_lost_decisions(*node_.image(), *partition_);
+  auto loss = find_lost_decisions(*node_.image(), *partition_);
+  const std::string& configured = node_.config.transaction_fence_before;
+  const auto before =
+      loss ? std::numeric_limits<base::WallMs>::max() : base::parse_calendar(configured);
+  const auto is_older = [&](const auto& each) { return each.second.updated_ms < before; };
+  if (!loss && std::ranges::any_of(loaded.transactions(), is_older))
+    loss = lost_decisions(*partition_, "With moldau.transaction.fence.before=" + configured);
   if (!loss) return true;
   if (!node_.loss_reports->record(*loss)) return false;
   for (const auto& [id, transaction] : loaded.transactions()) {
-    if (!transaction.is_open()) continue;
-    node_.diag.warn("transactions", "a transaction is unfinished after an unclean election",
+    if (!transaction.is_open() || transaction.updated_ms >= before) continue;
+    node_.diag.warn("transactions", "a transaction is unfinished after a loss of writes",
                     {{"transactional_id", id},
                      {"producer_id", std::to_string(transaction.producer_id.value())},
                      {"state", std::string(name(transaction.state))}});
   }
-  loaded.set_unclean();
+  loaded.retire_before(*before);
   return true;
 }
 
 void TxnShard::begin(txn::Output& out) {
+  checks_.emplace(node_.started_ms);
   sender_ = std::make_shared<MarkerSender>(
       node_, reactor_, leader_epoch().value(),
       [weak = weak_from_this(), core_incarnation = incarnation()](
@@ -186,6 +200,7 @@ void TxnShard::carry_out(txn::Output& out) {
 void TxnShard::drop() {
   if (sender_ != nullptr) sender_->stop();
   sender_.reset();
+  checks_.reset();
 }
 
 base::Duration TxnShard::commit_timeout() const { return kCommitTimeout; }
@@ -198,6 +213,11 @@ void TxnShard::handle(TxnRequest request, io::Executor& back, TxnDone done) {
                                                        : ErrorCode::kNotCoordinator;
     return give(back, std::move(done), TxnAnswer(std::unexpected(error)));
   }
+  // The request does not wait for a leader, whose own requests may be waiting for this broker.
+  if (const auto* add = std::get_if<txn::AddPartitions>(&request); add && !has_checked(*add)) {
+    return give(back, std::move(done),
+                TxnAnswer(std::unexpected(ErrorCode::kConcurrentTransactions)));
+  }
   const txn::Call call{.token = await_answer(back, std::move(done)),
                        .now = executor_.now(),
                        .wall_ms = node_.clock.wall_ms(),
@@ -205,6 +225,38 @@ void TxnShard::handle(TxnRequest request, io::Executor& back, TxnDone done) {
   txn::Output out;
   std::visit([&](const auto& each) { core()->handle(call, each, out); }, request);
   take(std::move(out));
+}
+
+bool TxnShard::has_checked(const txn::AddPartitions& request) {
+  const auto found = core()->transactions().find(request.id);
+  if (found == core()->transactions().end()) return true;
+  const auto due = checks_->begin(found->second, request);
+  if (!due.empty()) {
+    const txn::Transaction before = found->second;  // A local leader's answer may change it.
+    for (const txn::TopicPartition& at : due) check(before, at);
+  }
+  return checks_->allows(found->second, request);
+}
+
+void TxnShard::check(const txn::Transaction& transaction, const txn::TopicPartition& at) {
+  const txn::Producer producer{transaction.producer_id, transaction.epoch};
+  ask_unknown_epoch(
+      node_, reactor_, at, producer,
+      [this, kept = self(), core_incarnation = incarnation(), id = transaction.id,
+       asked_at = transaction.last_append, producer, at](UnknownEpoch epoch) {
+        if (incarnation() != core_incarnation || core() == nullptr) return;
+        checks_->end(producer.id, at, epoch == txn::kNoEpoch);
+        txn::Output out;
+        if (!epoch || epoch == txn::kNoEpoch ||
+            !core()->on_unknown_epoch(id, asked_at, at, *epoch, node_.clock.wall_ms(), out))
+          return;
+        node_.diag.warn("transactions",
+                        "a producer is fenced, because a partition has an epoch or a transaction "
+                        "that its coordinator does not know, as after a return to snapshots",
+                        {{"transactional_id", id},
+                         {"partition", at.topic + "-" + std::to_string(at.partition)}});
+        take(std::move(out));
+      });
 }
 
 void TxnShard::ask_for_id() {

@@ -4,11 +4,13 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "broker/coordination/shard.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/coordination/txn_markers.h"
+#include "broker/txn/partition_checks.h"
 #include "broker/txn/txn_coordinator.h"
 
 namespace broker {
@@ -54,11 +56,14 @@ class TxnShard final : public Shard<TxnKind> {
     return std::static_pointer_cast<TxnShard>(shared_from_this());
   }
   void handle(TxnRequest request, io::Executor& back, TxnDone done);
+  bool has_checked(const txn::AddPartitions& request);
+  void check(const txn::Transaction& transaction, const txn::TopicPartition& at);
   void ask_for_id();
   txn::Config core_config() const;
 
   Reactor& reactor_;
-  std::shared_ptr<MarkerSender> sender_;  // It exists while there is a core.
+  std::shared_ptr<MarkerSender> sender_;        // It exists while there is a core.
+  std::optional<txn::PartitionChecks> checks_;  // So do these.
 
   std::atomic<std::uint64_t> ids_{0};
   std::atomic<std::uint64_t> open_{0};

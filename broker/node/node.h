@@ -55,6 +55,7 @@ struct Node {
   base::Diag& diag;
   base::BrokerId broker_id{};
   std::string cluster_id;
+  const base::WallMs started_ms = clock.wall_ms();
 
   AccessControl* access_control = nullptr;  // any thread
   Registrar* registrar = nullptr;           // epoch(): any thread

@@ -46,6 +46,8 @@ void TxnCoordinator::save(Transaction next, base::WallMs wall_ms, Output& out) {
   const Transaction* before = find(next.id);
   if (before != nullptr && (before->producer_id != next.producer_id || before->epoch != next.epoch))
     next.last_aborts.clear();
+  if (before != nullptr && before->producer_id != next.producer_id)
+    next.has_loaded_producer = false;
   next.updated_ms = wall_ms;
   last_append_ = last_append_ + 1;
   next.last_append = last_append_;

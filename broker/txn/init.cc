@@ -1,5 +1,6 @@
 // InitProducerId with a transactional id: a new owner takes over, fences the one before and ends
 // what it left open; or the owner itself goes on after an error (KIP-360).
+#include <algorithm>
 #include <utility>
 
 #include "broker/coordination/core/byte_limit.h"
@@ -116,6 +117,24 @@ void TxnCoordinator::fence(const Transaction& current, base::ProducerEpoch may_g
   if (!MUTANT("txn-fences-nobody")) next.epoch = current.epoch + std::int16_t{1};
   next.last_epoch = may_go_on;
   prepare(std::move(next), false, wall_ms, out);
+}
+
+// Leaders report what a marker aborts if it skips an epoch. Other partitions may have even later
+// epochs, so it skips many. The producer ID stays, so that their leaders recognize it.
+bool TxnCoordinator::on_unknown_epoch(const std::string& id, AppendNumber asked_at,
+                                      const TopicPartition& at, base::ProducerEpoch epoch,
+                                      base::WallMs wall_ms, Output& out) {
+  constexpr int kSkippedEpochs = 1'000;
+  const Transaction* current = find(id);
+  if (current == nullptr || current->last_append != asked_at) return false;
+  Transaction next = *current;
+  if (!next.is_open()) next.started_ms = wall_ms;
+  if (next.partitions.insert(at).second && !fits(next)) next.partitions.erase(at);
+  next.epoch = base::ProducerEpoch(static_cast<std::int16_t>(
+      std::min(std::max(epoch, next.epoch).value() + kSkippedEpochs, kLastEpoch.value() + 1)));
+  next.last_epoch = kNoEpoch;
+  prepare(std::move(next), false, wall_ms, out);
+  return true;
 }
 
 }  // namespace broker::txn

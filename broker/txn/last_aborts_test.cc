@@ -68,7 +68,7 @@ TEST(LastAborts, AnUncleanCoordinatorRetiresAllProducers) {
   owners["version 2"] = bench.end("version 2", owners["version 2"], true, 2).producer;
   bench.now += 1h;
   for (const bool is_unclean : {true, false}) {
-    bench.restart(is_unclean);
+    bench.restart(is_unclean ? bench.wall() + 1 : 0);
     ASSERT_EQ(bench.orders.size(), 3U);
     for (const MarkerOrder& order : bench.orders) {
       EXPECT_EQ(order.commit, order.id == "version 2");
@@ -102,7 +102,7 @@ TEST(TransactionNumbers, LetAnUncleanCoordinatorCommit) {
   bench.numbers_markers = false;  // Restored controllers may have an earlier feature version.
   EXPECT_EQ(decide(true), (Numbers{now + 2, now + 2}));
   for (const bool is_unclean : {true, false}) {
-    bench.restart(is_unclean);
+    bench.restart(is_unclean ? bench.wall() + 1 : 0);
     const MarkerOrder& order = bench.orders.at(0);
     EXPECT_TRUE(order.commit && order.is_unclean);
     EXPECT_EQ(order.numbers.last, now + 2);

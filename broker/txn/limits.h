@@ -11,6 +11,8 @@ namespace broker::txn {
 inline constexpr std::size_t kTransactionsMax = 500'000;
 // Requests that wait for a producer id. Beyond it COORDINATOR_LOAD_IN_PROGRESS (retriable).
 inline constexpr std::size_t kWaitingForIdMax = 10'000;
+// After this many PartitionChecks, a shard forgets those of all other producers and repeats them.
+inline constexpr std::size_t kChecksMax = 50'000;
 // Tombstones of one append.
 inline constexpr std::size_t kTombstonesPerAppend = 1'000;
 // A batch of one record is larger than its key and value by at most this, with the fields that the

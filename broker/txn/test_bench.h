@@ -21,9 +21,9 @@ class Bench : public CoordinatorBench<TxnCoordinator, Output> {
   explicit Bench(Config config = {}) : config_(config) { restart(); }
 
   // A new shard that knows only what is committed.
-  void restart(bool is_unclean = false) {
+  void restart(base::WallMs retires_before = 0) {
     shard.emplace(config_);
-    if (is_unclean) shard->set_unclean();
+    shard->retire_before(retires_before);
     orders.clear();
     load();
   }

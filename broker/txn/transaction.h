@@ -81,6 +81,7 @@ struct Transaction {
   base::ProducerEpoch last_epoch = kNoEpoch;  // the one before, while its owner may retry
   AppendNumber last_append{};                 // the last one that speaks of this id
   OrderNumber order{};                        // of the markers being written; 0: none
+  bool has_loaded_producer = false;           // The producer ID comes from the log.
 
   bool is(State s) const { return state == s; }
   bool is_preparing() const { return is(State::kPrepareCommit) || is(State::kPrepareAbort); }

@@ -37,7 +37,8 @@ void TxnCoordinator::finish_replay(base::Instant now, base::WallMs wall_ms, Outp
   for (auto& [id_, transaction] : transactions_) {
     id_bytes_ += transaction.kept_bytes();
     if (transaction.is_open()) ++open_count_;
-    if (is_unclean_) {
+    transaction.has_loaded_producer = true;
+    if (transaction.updated_ms < retires_before_) {
       retire(transaction, wall_ms, out);
     } else if (transaction.is_preparing()) {
       order_markers(transaction, out);

@@ -82,6 +82,8 @@ struct AddPartitions {
   std::vector<TopicPartition> partitions;
   bool verify_only = false;
   std::int16_t client_version = 0;  // 0: the client added them; 2: by its writes
+  // Clients send this once per partition and transaction. Leaders and AddOffsetsToTxn repeat it.
+  bool is_sent_once = false;
 };
 struct EndTransaction {
   std::string id;
@@ -162,8 +164,9 @@ class TxnCoordinator {
 
   // ---- loading: records in log order, then finish_replay once, then everything else.
   void replay(base::BytesView key, std::optional<base::BytesView> value);
-  // The log may have lost its end, so finish_replay() retires every producer.
-  void set_unclean() { is_unclean_ = true; }
+  // The log may have lost its end, so finish_replay() retires the producers whose last record is
+  // older than this.
+  void retire_before(base::WallMs time) { retires_before_ = time; }
   void finish_replay(base::Instant now, base::WallMs wall_ms, Output& out);
   std::uint64_t malformed_records() const { return malformed_records_; }
   std::uint64_t later_records() const { return later_records_; }
@@ -182,6 +185,10 @@ class TxnCoordinator {
   // Every marker of the order is durable. A late word about an older order changes nothing.
   void on_markers_written(OrderNumber number, const std::string& id, LastAborts written,
                           base::WallMs wall_ms, Output& out);
+  // The partition has `epoch`, or a transaction in it, which this coordinator does not know. Fences
+  // the producer and returns true, unless its last_append is no longer `asked_at`.
+  bool on_unknown_epoch(const std::string& id, AppendNumber asked_at, const TopicPartition& at,
+                        base::ProducerEpoch epoch, base::WallMs wall_ms, Output& out);
   // The answer to wants_producer_id.
   void give_producer_id(std::variant<base::ProducerId, wire::ErrorCode> id, base::Instant now,
                         base::WallMs wall_ms, Output& out);
@@ -244,7 +251,7 @@ class TxnCoordinator {
   std::deque<WaitingForId> waiting_for_id_;
   std::optional<base::ProducerId> spare_id_;
   bool id_asked_ = false;
-  bool is_unclean_ = false;
+  std::optional<base::WallMs> retires_before_;
   base::Instant next_timeout_check_{};
   base::Instant next_expiration_check_{};
   std::size_t open_count_ = 0;

@@ -187,6 +187,7 @@ struct BrokerConfig {
   std::int32_t telemetry_max_series_per_client = 0;
 
   // Transactions.
+  std::string transaction_fence_before;
   std::int32_t transaction_max_timeout_ms = 0;
   std::int32_t transaction_abort_check_interval_ms = 0;
   std::int32_t transaction_expiry_check_interval_ms = 0;

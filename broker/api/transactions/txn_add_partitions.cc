@@ -86,7 +86,8 @@ void add_partitions_to_txn(Context& context, const wire::AddPartitionsToTxnReque
     return ask(context,
                {.id = request.v3_and_below_transactional_id,
                 .producer = producer_of(request.v3_and_below_producer_id,
-                                        request.v3_and_below_producer_epoch)},
+                                        request.v3_and_below_producer_epoch),
+                .is_sent_once = true},
                request.v3_and_below_topics,
                [reply = std::move(reply)](std::vector<TopicResult> results) mutable {
                  wire::AddPartitionsToTxnResponse response;

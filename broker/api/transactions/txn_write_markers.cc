@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/api/transactions/txn_handlers.h"
+#include "broker/coordination/txn_checks.h"
 #include "broker/coordination/txn_markers.h"
 #include "broker/hosting/partition_table.h"
 #include "common/wire/msg/write_txn_markers_request.h"
@@ -29,6 +30,13 @@ struct Pending {
 void write_txn_markers(Context& context, const wire::WriteTxnMarkersRequest& request,
                        Reply<wire::WriteTxnMarkersResponse> reply) {
   auto all = std::make_shared<Pending>(Pending{.reply = std::move(reply), .response = {}});
+  for (const auto& check : request.moldau_checks) {
+    const auto epoch = find_unknown_epoch(context.node, {check.topic, check.partition},
+                                          producer_of(check.producer_id, check.producer_epoch));
+    all->response.moldau_checks.push_back(
+        {epoch ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower,
+         epoch.value_or(txn::kNoEpoch).value()});
+  }
   for (const auto& asked : request.markers) {
     auto& marker = all->response.markers.emplace_back();
     marker.producer_id = asked.producer_id;

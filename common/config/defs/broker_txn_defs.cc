@@ -1,4 +1,5 @@
 // The configs of the transaction coordinator.
+#include "common/base/calendar.h"
 #include "common/config/broker_config.h"
 #include "common/config/defs/store.h"
 #include "common/config/defs/tables.h"
@@ -6,7 +7,21 @@
 namespace config {
 namespace {
 
+std::optional<std::string> check_time(std::string_view text) {
+  if (text.empty() || base::parse_calendar(text)) return std::nullopt;
+  return "Give a time such as 2026-03-01T12:00:00Z";
+}
+
 constexpr Def kDefs[] = {
+    {.name = "moldau.transaction.fence.before",
+     .type = Type::kString,
+     .default_value = std::nullopt,
+     .allowed = {.check = check_time},
+     .level = 11,
+     .store = to<&BrokerConfig::transaction_fence_before>,
+     .documentation = "Set this to the present time, such as 2026-03-01T12:00:00Z, when volumes "
+                      "return to snapshots. Coordinators fence the producers that were last active "
+                      "before it, and abort their open transactions."},
     {.name = "transaction.abort.timed.out.transaction.cleanup.interval.ms",
      .type = Type::kInt,
      .default_value = "10000",

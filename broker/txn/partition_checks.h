@@ -1,0 +1,38 @@
+// A coordinator whose volumes have returned to snapshots lacks later transactions and epochs, and
+// its log does not show that. So before a producer from that log adds a partition, the partition's
+// leader is asked for them once. This class remembers who was asked, and is pure.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <vector>
+
+#include "broker/txn/limits.h"
+#include "broker/txn/txn_coordinator.h"
+
+namespace broker::txn {
+
+class PartitionChecks {
+ public:
+  explicit PartitionChecks(base::WallMs broker_started_ms, std::size_t count_max = kChecksMax)
+      : broker_started_ms_(broker_started_ms), count_max_(count_max) {}
+
+  // Returns the partitions whose leaders must be asked now. Call end() for each of them.
+  std::vector<TopicPartition> begin(const Transaction& current, const AddPartitions& request);
+  // The next request repeats a check that has not passed.
+  void end(base::ProducerId producer, const TopicPartition& at, bool has_passed);
+  // Returns whether the coordinator may handle the request.
+  bool allows(const Transaction& current, const AddPartitions& request) const;
+
+ private:
+  enum class Check : std::uint8_t { kDue, kAsked, kPassed };
+  Check check_of(const Transaction& current, const AddPartitions& request,
+                 const TopicPartition& at) const;
+
+  const base::WallMs broker_started_ms_;
+  const std::size_t count_max_;
+  std::map<base::ProducerId, std::map<TopicPartition, Check>> checks_;
+  std::size_t count_ = 0;  // This many checks have begun since some were last forgotten.
+};
+
+}  // namespace broker::txn

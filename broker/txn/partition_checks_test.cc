@@ -1,0 +1,101 @@
+#include "broker/txn/partition_checks.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/txn/test_bench.h"
+
+namespace broker::txn::testing {
+namespace {
+
+class Checks : public ::testing::Test {
+ protected:
+  std::size_t begin() { return checks.begin(*bench.find(add.id), add).size(); }
+  bool allows() { return checks.allows(*bench.find(add.id), add); }
+  void end(bool has_passed) { checks.end(add.producer.id, add.partitions[0], has_passed); }
+  bool fences(AppendNumber asked_at, std::int16_t epoch) {
+    Output out;
+    const bool has_fenced = bench.shard->on_unknown_epoch(
+        "x", asked_at, {"t", 7}, base::ProducerEpoch(epoch), bench.wall(), out);
+    bench.take(std::move(out));
+    return has_fenced;
+  }
+
+  Bench bench;
+  AddPartitions add{.id = "x", .producer = bench.init("x").producer, .partitions = {{"t", 0}}};
+  PartitionChecks checks{bench.wall() + 1, 2};
+};
+
+// Goal: a loaded producer waits for one passed check, which holds for its later epochs too.
+TEST_F(Checks, AreMadeOnceForALoadedProducer) {
+  EXPECT_TRUE(allows());
+  bench.restart();
+  for (const bool has_passed : {false, true}) {
+    EXPECT_EQ(begin(), 1U);
+    EXPECT_EQ(begin(), 0U);
+    EXPECT_FALSE(allows());
+    end(has_passed);
+    EXPECT_EQ(allows(), has_passed);
+  }
+  add.producer = bench.init("x").producer;
+  EXPECT_TRUE(allows());
+  add.partitions = {{"t", 1}};
+  EXPECT_FALSE(allows());
+}
+
+// Goal: records of the present transaction are not taken for unknown ones.
+TEST_F(Checks, LeaveAContinuedTransactionAlone) {
+  ASSERT_EQ(bench.add("x", add.producer), ErrorCode::kNone);
+  bench.restart();
+  EXPECT_TRUE(allows());
+  add.is_sent_once = true;
+  EXPECT_FALSE(allows());
+  EXPECT_TRUE(PartitionChecks(bench.wall()).allows(*bench.find("x"), add));
+  ASSERT_EQ(bench.end("x", add.producer, true).error, ErrorCode::kNone);
+  EXPECT_EQ(begin(), 0U) << "the marker may not be written yet";
+}
+
+// Goal: the memory is bounded, and a request beyond the bound still completes.
+TEST_F(Checks, AreForgottenForOtherProducersAtTheLimit) {
+  const AddPartitions large{.id = "y",
+                            .producer = bench.init("y").producer,
+                            .partitions = {{"t", 0}, {"t", 1}, {"t", 2}}};
+  bench.restart();
+  ASSERT_EQ(begin(), 1U);
+  end(true);
+  for (const auto& at : checks.begin(*bench.find("y"), large))
+    checks.end(large.producer.id, at, true);
+  EXPECT_TRUE(checks.allows(*bench.find("y"), large));
+  EXPECT_EQ(begin(), 1U);
+}
+
+// Goal: an unknown epoch aborts the transaction in that partition too, unless the answer is late.
+TEST_F(Checks, FenceAboveTheUnknownEpoch) {
+  const AppendNumber earlier = bench.find("x")->last_append;
+  ASSERT_EQ(bench.add("x", add.producer), ErrorCode::kNone);
+  EXPECT_FALSE(fences(earlier, 5));
+  ASSERT_TRUE(fences(bench.find("x")->last_append, 5));
+  EXPECT_FALSE(bench.orders.at(0).commit);
+  EXPECT_EQ(bench.orders[0].partitions, (std::vector<TopicPartition>{{"t", 0}, {"t", 7}}));
+  bench.write_markers();
+  EXPECT_EQ(bench.init("x", add.producer).error, ErrorCode::kProducerFenced);
+  EXPECT_EQ(bench.init("x").producer, producer(1000, 1006));
+  ASSERT_TRUE(fences(bench.find("x")->last_append, 32'000));
+  bench.write_markers();
+  EXPECT_EQ(bench.init("x").producer, producer(1001, 0));
+}
+
+// Goal: the time of a declared return fences once, however often the log is loaded with it.
+TEST_F(Checks, AreNotNeededAfterADeclaredReturn) {
+  ASSERT_EQ(bench.add("x", add.producer), ErrorCode::kNone);
+  bench.now += 1s;
+  bench.restart(bench.wall());
+  bench.write_markers();
+  EXPECT_EQ(bench.end("x", add.producer, true).error, ErrorCode::kProducerFenced);
+  add.producer = bench.init("x").producer;
+  EXPECT_TRUE(allows());
+  bench.restart(bench.wall());
+  EXPECT_EQ(bench.add("x", add.producer), ErrorCode::kNone);
+}
+
+}  // namespace
+}  // namespace broker::txn::testing
