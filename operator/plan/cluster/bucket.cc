@@ -44,7 +44,7 @@ void keep_broker_account(Draft& draft) {
 
 // A new broker that started without its bucket would serve clients, and could not restore any more.
 void await_feature_version(Draft& draft) {
-  if (draft.control != nullptr || number_at(draft.have.resource, {"status", "level"}) > 0) return;
+  if (draft.control != nullptr || draft.feature_versions.is_known()) return;
   for (DraftNode* each : draft.live(Role::kBroker)) each->awaits_feature_version = true;
 }
 

@@ -153,6 +153,14 @@ TEST_F(PlanBucket, RendersEachProvider) {
   EXPECT_EQ(config.metadata_endpoint, "");
 }
 
+// Goal: brokers on snapshots never serve without their setting, also if they have no bucket.
+TEST_F(PlanBucket, NewBrokersStartWithTheirTimeForFencing) {
+  want("config", R"({"moldau.transaction.fence.before": "1970-01-02"})");
+  EXPECT_THAT(world.at("ConfigMap/" + Names::config("demo-broker-1"))->dump(),
+              HasSubstr("1970-01-02"));
+  EXPECT_THAT(world.restarted, testing::Not(testing::Contains("demo-broker-1")));
+}
+
 // Goal: a drill never starts as an ordinary restore, and is not Degraded. Method: begin with a
 // feature version that has no drills.
 TEST_F(PlanBucket, RunsADrill) {

@@ -17,6 +17,7 @@ class FeatureVersions {
  public:
   explicit FeatureVersions(const ClusterHave& have);
 
+  bool is_known() const { return finalized_ > 0; }
   // Returns the first feature version until the controllers have reported one.
   std::int64_t finalized() const;
   std::optional<std::int64_t> of_image(const std::string& image) const;

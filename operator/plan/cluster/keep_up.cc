@@ -65,6 +65,10 @@ void keep_pod(Draft& draft, const ClusterSpec& spec, const DraftNode& node, cons
   switch (phase_of(node)) {
     case PodPhase::kAbsent: {
       if (is_ending(node.volume) || node.lacks_certificate || node.awaits_feature_version) return;
+      // Brokers on restored volumes must have all their settings from the first start on.
+      if (node.role == Role::kBroker && !draft.feature_versions.is_known() &&
+          draft.feature_versions.allowed(spec.config) != spec.config)
+        return;
       Needs needs = service_creations(draft);
       needs.push_back("apply ConfigMap " + Names::config(node.pod_name));
       if (node.volume == nullptr) needs.push_back(volume_creation(node));
