@@ -83,6 +83,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"tiered-failback", sim::run_tiered_failback},
     {"tiered-gaps", sim::run_tiered_gaps},
     {"tiered-unclean", sim::run_tiered_unclean},
+    {"tiered-snapshots", sim::run_tiered_snapshots},
     {"tiered-operations", sim::run_tiered_operations},
     // A few operations for each seed: forty seeds in a row are all of them.
     {"node-moves", [](sim::World& world) { sim::run_node_moves(world, 40); }},

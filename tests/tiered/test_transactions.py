@@ -4,6 +4,7 @@ import contextlib
 import functools
 import subprocess
 import time
+from datetime import UTC, datetime
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
@@ -26,6 +27,25 @@ def run_application(node: Moldau, transactional_id: str, value: str) -> None:
     producer.begin_transaction()
     producer.produce("events", value, partition=0)
     producer.commit_transaction(WAIT)
+
+
+def begin_with(producer: Producer, value: str) -> None:
+    producer.begin_transaction()
+    producer.produce("events", value, partition=0)
+    equal(producer.flush(WAIT), 0, "the unsent records")
+
+
+def take_snapshot(sites: TieredSites, broker: Moldau) -> str:
+    snapshot = str(sites.new_folder())
+    broker.pause()
+    subprocess.run(["cp", "-aT", broker.data, snapshot], check=True)
+    broker.resume()
+    return snapshot
+
+
+def put_back(broker: Moldau, snapshot: str) -> None:
+    lose(broker)
+    subprocess.run(["cp", "-aT", snapshot, broker.data], check=True)
 
 
 def applications_restart_after_a_snapshot(sites: TieredSites) -> None:
@@ -98,13 +118,10 @@ def lost_abort_is_not_committed(case: str, sites: TieredSites) -> None:
         brokers = "1" if topic not in topics else "3,2" if is_unclean else "2"
         commands.run("partition", "move", topic, "0", "--to", brokers, "--yes")
     write("aborted", "input")
-    replica, snapshot = cluster.broker(2), sites.new_folder()
+    replica = cluster.broker(2)
+    snapshot = take_snapshot(sites, replica)
     if is_unclean:
         replica.stop()
-    else:
-        replica.pause()
-        subprocess.run(["cp", "-aT", replica.data, snapshot], check=True)
-        replica.resume()
     producer.abort_transaction(WAIT)
     until("the abort is complete", WAIT, lambda: "CompleteAbort" in commands.run("txn", "describe", "job"))
     if case == "a snapshot before the commit":
@@ -114,8 +131,7 @@ def lost_abort_is_not_committed(case: str, sites: TieredSites) -> None:
             commands.run("config", "set", "topic", topic, "unclean.leader.election.enable=true")
         lose(cluster.broker(3))
     else:
-        lose(replica)
-        subprocess.run(["cp", "-aT", snapshot, replica.data], check=True)
+        put_back(replica, snapshot)
     replica.start()
     if case == "a snapshot before the commit":
         producer.commit_transaction(WAIT)
@@ -144,23 +160,18 @@ def commit_meets_an_unclean_election(topic: str, sites: TieredSites) -> None:
     commands.run("partition", "move", "events", "0", "--to", "3,2", "--yes")
     commands.run("partition", "move", "__transaction_state", "0", "--to", "1" if topic == "events" else "3,2", "--yes")
 
-    def write(value: str) -> None:
-        producer.begin_transaction()
-        producer.produce("events", value, partition=0)
-        equal(producer.flush(WAIT), 0, "the unsent records")
-
     def elect() -> None:
         commands.run("config", "set", "topic", topic, "unclean.leader.election.enable=true")
         lose(cluster.broker(3))
         cluster.broker(2).start()
 
     if topic == "events":
-        write("committed")
+        begin_with(producer, "committed")
         cluster.broker(2).stop()
         producer.commit_transaction(WAIT)
         until("the commit is complete", WAIT, lambda: "CompleteCommit" in commands.run("txn", "describe", "job"))
         elect()
-        write("aborted")
+        begin_with(producer, "aborted")
         producer.abort_transaction(WAIT)
     else:
         commands.run("partition", "move", "events", "0", "--to", "1", "--yes")
@@ -169,7 +180,7 @@ def commit_meets_an_unclean_election(topic: str, sites: TieredSites) -> None:
         admin = AdminClient({"bootstrap.servers": cluster.bootstrap, "log_level": 0})
         for deletion in admin.delete_records([TopicPartition("events", 0, 1)]).values():
             deletion.result(WAIT)
-        write("committed")
+        begin_with(producer, "committed")
         cluster.broker(1).stop()
         producer.commit_transaction(WAIT)
         cluster.broker(2).stop()
@@ -180,6 +191,41 @@ def commit_meets_an_unclean_election(topic: str, sites: TieredSites) -> None:
     until_equal("the losses", WAIT, lambda: [loss["topic"] for loss in reported(commands)], [topic])
 
 
+def coordinator_returns_to_a_snapshot(case: str, sites: TieredSites) -> None:
+    """Broker 1 coordinates and broker 2 leads. Both forget an abort, while the producer keeps running."""
+    cluster = sites.new_cluster(2, 1, SMALL_COORDINATORS)
+    cluster.start()
+    commands = sites.commands(cluster.bootstrap)
+    commands.run("topic", "create", "events")
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "job", "log_level": 0})
+    producer.init_transactions(WAIT)
+    for topic, to in ("__transaction_state", "1"), ("events", "2"):
+        commands.run("partition", "move", topic, "0", "--to", to, "--yes")
+    before = take_snapshot(sites, cluster.broker(1))
+    begin_with(producer, "aborted")
+    snapshots = [take_snapshot(sites, broker) for broker in cluster.brokers]
+    if case == "before the transaction":
+        snapshots[0] = before
+    producer.abort_transaction(WAIT)
+    is_declared = case == "declared"
+    if is_declared:
+        begin_with(producer, "lost")
+    for broker, snapshot in zip(cluster.brokers, snapshots, strict=True):
+        put_back(broker, snapshot)
+        if is_declared:
+            broker.settings["moldau.transaction.fence.before"] = datetime.now(UTC).isoformat(timespec="milliseconds")
+    for broker in cluster.brokers:
+        broker.start()
+    with contextlib.suppress(KafkaException):
+        if not is_declared:
+            begin_with(producer, "fenced")
+        producer.commit_transaction(WAIT)
+    run_application(cluster.broker(1), "job", "new")
+    until_equal("the committed records", WAIT, lambda: consume(commands, "events"), "new\n")
+    equal(sorted(loss["topic"] for loss in reported(commands)), ["__transaction_state"] * is_declared + ["events"],
+          "the losses")
+
+
 def run_transactions(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "transactions: restarted applications work after a return to a volume snapshot",
               applications_restart_after_a_snapshot, long=True)
@@ -187,6 +233,9 @@ def run_transactions(suite: Suite, sites: TieredSites) -> None:
                  "an unclean coordinator"):
         sites.run(suite, f"transactions: a lost abort is not committed with {case}",
                   functools.partial(lost_abort_is_not_committed, case), long=True)
+    for case in "before the transaction", "within the transaction", "declared":
+        sites.run(suite, f"transactions: a producer is fenced after its coordinator's snapshot, {case}",
+                  functools.partial(coordinator_returns_to_a_snapshot, case), long=True)
     sites.run(suite, "transactions: an abort after a lost commit marker reports the loss",
               functools.partial(commit_meets_an_unclean_election, "events"), long=True)
     sites.run(suite, "transactions: an unclean coordinator completes a prepared commit",

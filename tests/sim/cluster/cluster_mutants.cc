@@ -209,6 +209,7 @@ constexpr Defect kDefects[] = {
     {"txn-continues-after-lost-abort", 4, sim::run_tiered_unclean},
     {"txn-aborts-before-its-report", 4, sim::run_tiered_unclean},
     {"txn-hides-a-lost-commit", 8, sim::run_tiered_unclean},
+    {"txn-trusts-its-log", 2, sim::run_tiered_snapshots},
     {"txn-markers-lack-numbers", 2, sim::run_tiered_unclean},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
     {"tier-recovery-drops-remote-epochs", 23, sim::run_tiered},

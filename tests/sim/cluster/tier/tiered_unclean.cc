@@ -1,12 +1,17 @@
-// The workload `tiered-unclean`. The consumer fails the run if it gets an aborted record.
+// The workloads `tiered-unclean` and `tiered-snapshots`. The consumer fails the run if it gets an
+// aborted record.
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "broker/partition/partition.h"
+#include "common/text/when.h"
+#include "tests/sim/cluster/disk_backup.h"
 #include "tests/sim/cluster/share/txn_writer.h"
 #include "tests/sim/cluster/tier/tiered_cluster.h"
 #include "tests/sim/cluster/tier/tiered_workloads.h"
+#include "tests/sim/sim_clock.h"
 
 namespace sim {
 namespace {
@@ -15,7 +20,7 @@ class TieredUnclean : private TieredCluster {
  public:
   explicit TieredUnclean(World& at) : TieredCluster(at, {.controllers = 1}) {}
 
-  void run() {
+  void run(bool has_snapshots) {
     cluster.start();
     // Nothing is uploaded, so the bucket does not have the marker either.
     if (!create_tiered(topic_,
@@ -29,6 +34,7 @@ class TieredUnclean : private TieredCluster {
     writer_->keeps_epoch = random.chance(2, 3);
     world.run_for(std::chrono::seconds(2));
     if (!open_transaction()) return;
+    if (has_snapshots) return return_to_snapshots();
     BrokerMachine& outdated = any_broker();
     if (random.chance(1, 3)) return lose_completion(outdated, random.chance(1, 2));
     stop(outdated, false);
@@ -49,6 +55,41 @@ class TieredUnclean : private TieredCluster {
     writer_->pauses_in_transaction = true;
     if (writer_->is_done()) writer_->resume();
     return await("an open transaction", [this] { return writer_->is_done(); });
+  }
+
+  // All volumes go back into a transaction that the producer has aborted since.
+  void return_to_snapshots() {
+    world.run_for(std::chrono::seconds(2));
+    std::vector<DiskBackup> snapshots;
+    snapshots.reserve(cluster.brokers.size());
+    for (const auto& broker : cluster.brokers) snapshots.push_back(back_up(broker->disk));
+    writer_->end_paused(false);
+    await("the abort", [this] { return writer_->is_done(); });
+    // Only the operator can know that the next request commits another transaction.
+    const bool is_declared = random.chance(1, 2);
+    if (is_declared && !open_transaction()) return;
+    const std::string now = text::format_when(SimClock(world).wall_ms());
+    for (std::size_t i = 0; i < snapshots.size(); ++i) {
+      BrokerMachine& broker = *cluster.brokers[i];
+      broker.crash(false);
+      restore(broker.disk, snapshots[i]);
+      if (is_declared) broker.given["moldau.transaction.fence.before"] = {now};
+    }
+    cluster.forget_leaders();
+    forget_from(topic_, 0);
+    start_all();
+    settle(topic_);
+    if (is_declared) {
+      writer_->end_paused(true);
+      await("the end of the commit", [this] { return writer_->is_done(); });
+    }
+    writer_->resume();
+    await("the producer finishing", [this] { return writer_->is_done(); });
+    read_all(topic_, true);
+    const meta::Image& image = watch.image();
+    expect(!(is_declared || writer_->keeps_epoch) ||
+               !meta::losses_of(image, image.topic(topic_)->id, 0).empty(),
+           "no loss names the aborted transaction");
   }
 
   bool leave_only(BrokerMachine& outdated) {
@@ -150,6 +191,7 @@ class TieredUnclean : private TieredCluster {
 
 }  // namespace
 
-void run_tiered_unclean(World& world) { std::make_unique<TieredUnclean>(world)->run(); }
+void run_tiered_unclean(World& world) { std::make_unique<TieredUnclean>(world)->run(false); }
+void run_tiered_snapshots(World& world) { std::make_unique<TieredUnclean>(world)->run(true); }
 
 }  // namespace sim

@@ -32,4 +32,7 @@ void run_tiered_gaps(World& world);
 // A replica that has stopped within a transaction is elected uncleanly, and the producer goes on.
 void run_tiered_unclean(World& world);
 
+// The brokers return to snapshots from within a transaction, and the producer goes on.
+void run_tiered_snapshots(World& world);
+
 }  // namespace sim
