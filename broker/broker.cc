@@ -71,11 +71,17 @@ void Broker::start(const std::string& cluster_id, std::vector<meta::Listener> li
                    OnRefused refused) {
   started_ = std::move(done);
   refused_ = std::move(refused);
-  // Every new coordinator would fence its producers again until then.
-  if (base::parse_calendar(config_.transaction_fence_before) > node_.started_ms) {
-    return started_(std::unexpected(io::IoError{
-        EINVAL,
-        "moldau.transaction.fence.before is in the future. A time without a zone is in UTC"}));
+  if (const auto time = base::parse_calendar(config_.transaction_fence_before)) {
+    const std::string setting =
+        "moldau.transaction.fence.before=" + config_.transaction_fence_before;
+    // Every new coordinator would fence its producers again until then.
+    if (*time > node_.started_ms) {
+      const std::string seconds = std::to_string((*time - node_.started_ms + 999) / 1000);
+      return started_(std::unexpected(io::IoError{
+          EINVAL,
+          setting + " is " + seconds + " s in the future. A time without a zone is in UTC"}));
+    }
+    seams_.diag.info("transactions", setting + " covers only snapshots from before that time");
   }
   auto left = std::make_shared<io::IoResult<LogDirectories::Left>>();
   home().blocking(

@@ -8,8 +8,8 @@ namespace config {
 namespace {
 
 std::optional<std::string> check_time(std::string_view text) {
-  if (text.empty() || base::parse_calendar(text)) return std::nullopt;
-  return "Give a time such as 2026-03-01T12:00:00Z";
+  if (text.empty() || (text.contains(':') && base::parse_calendar(text))) return std::nullopt;
+  return "Give a date and a time of day, such as 2026-03-01T12:00:00Z";
 }
 
 constexpr Def kDefs[] = {

@@ -155,7 +155,7 @@ TEST_F(PlanBucket, RendersEachProvider) {
 
 // Goal: brokers on snapshots never serve without their setting, also if they have no bucket.
 TEST_F(PlanBucket, NewBrokersStartWithTheirTimeForFencing) {
-  want("config", R"({"moldau.transaction.fence.before": "1970-01-02"})");
+  want("config", R"({"moldau.transaction.fence.before": "1970-01-02T00:00Z"})");
   EXPECT_THAT(world.at("ConfigMap/" + Names::config("demo-broker-1"))->dump(),
               HasSubstr("1970-01-02"));
   EXPECT_THAT(world.restarted, testing::Not(testing::Contains("demo-broker-1")));
