@@ -31,9 +31,7 @@ void ask_unknown_epoch(Node& node, Reactor& reactor, const txn::TopicPartition& 
       reactor, state->leader, std::move(request),
       [done = std::move(done)](wire::WriteTxnMarkersResponse* response,
                                const io::IoError&) mutable {
-        if (response == nullptr) return done(std::nullopt);
-        // A leader of an earlier release cannot tell.
-        if (response->moldau_checks.empty()) return done(txn::kNoEpoch);
+        if (response == nullptr || response->moldau_checks.empty()) return done(std::nullopt);
         const auto& result = response->moldau_checks.front();
         if (result.error_code != wire::ErrorCode::kNone) return done(std::nullopt);
         done(base::ProducerEpoch(result.unknown_epoch));

@@ -1,5 +1,5 @@
 // Carries out the checks of broker/txn/partition_checks.h. They travel in a WriteTxnMarkers request
-// without markers, which every coordinator may send and which changes nothing in earlier releases.
+// without markers, which every coordinator may send.
 #pragma once
 
 #include <functional>

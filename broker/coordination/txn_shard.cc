@@ -137,7 +137,8 @@ bool TxnShard::may_begin(txn::TxnCoordinator& loaded) {
       loss ? std::numeric_limits<base::WallMs>::max() : base::parse_calendar(configured);
   const auto is_older = [&](const auto& each) { return each.second.updated_ms < before; };
   if (!loss && std::ranges::any_of(loaded.transactions(), is_older))
-    loss = lost_decisions(*partition_, "With moldau.transaction.fence.before=" + configured);
+    loss = lost_decisions(*partition_, "In leader epoch " + std::to_string(leader_epoch().value()) +
+                                           ", after the return to snapshots at " + configured);
   if (!loss) return true;
   if (!node_.loss_reports->record(*loss)) return false;
   for (const auto& [id, transaction] : loaded.transactions()) {
@@ -213,11 +214,8 @@ void TxnShard::handle(TxnRequest request, io::Executor& back, TxnDone done) {
                                                        : ErrorCode::kNotCoordinator;
     return give(back, std::move(done), TxnAnswer(std::unexpected(error)));
   }
-  // The request does not wait for a leader, whose own requests may be waiting for this broker.
-  if (const auto* add = std::get_if<txn::AddPartitions>(&request); add && !has_checked(*add)) {
-    return give(back, std::move(done),
-                TxnAnswer(std::unexpected(ErrorCode::kConcurrentTransactions)));
-  }
+  if (auto* add = std::get_if<txn::AddPartitions>(&request)) begin_checks(add->id, add);
+  if (const auto* end = std::get_if<txn::EndTransaction>(&request)) begin_checks(end->id, nullptr);
   const txn::Call call{.token = await_answer(back, std::move(done)),
                        .now = executor_.now(),
                        .wall_ms = node_.clock.wall_ms(),
@@ -227,15 +225,22 @@ void TxnShard::handle(TxnRequest request, io::Executor& back, TxnDone done) {
   take(std::move(out));
 }
 
-bool TxnShard::has_checked(const txn::AddPartitions& request) {
-  const auto found = core()->transactions().find(request.id);
-  if (found == core()->transactions().end()) return true;
-  const auto due = checks_->begin(found->second, request);
-  if (!due.empty()) {
-    const txn::Transaction before = found->second;  // A local leader's answer may change it.
-    for (const txn::TopicPartition& at : due) check(before, at);
+// No request waits for another broker here, because that broker's own requests may be waiting too.
+// A coordinator of an earlier release would ignore Transaction::unchecked.
+void TxnShard::begin_checks(const std::string& id, txn::AddPartitions* add) {
+  const auto found = core()->transactions().find(id);
+  if (found == core()->transactions().end()) return;
+  const txn::Transaction& current = found->second;
+  std::vector<txn::TopicPartition> due;
+  if (add != nullptr && node_.image()->level() >= base::kLossLevel)
+    due = checks_->unchecked(current, *add);
+  const bool has_new = !due.empty();
+  due.insert(due.end(), current.unchecked.begin(), current.unchecked.end());
+  // A leader on this broker answers at once, and may fence the producer.
+  for (const txn::TopicPartition& at : due) {
+    if (!current.is_preparing() && checks_->begin(current.producer_id, at)) check(current, at);
   }
-  return checks_->allows(found->second, request);
+  if (has_new) add->unchecked = checks_->unchecked(current, *add);
 }
 
 void TxnShard::check(const txn::Transaction& transaction, const txn::TopicPartition& at) {
@@ -247,7 +252,11 @@ void TxnShard::check(const txn::Transaction& transaction, const txn::TopicPartit
         if (incarnation() != core_incarnation || core() == nullptr) return;
         checks_->end(producer.id, at, epoch == txn::kNoEpoch);
         txn::Output out;
-        if (!epoch || epoch == txn::kNoEpoch ||
+        if (epoch == txn::kNoEpoch) {
+          core()->on_check_passed(id, at, node_.clock.wall_ms(), out);
+          return take(std::move(out));
+        }
+        if (!epoch ||
             !core()->on_unknown_epoch(id, asked_at, at, *epoch, node_.clock.wall_ms(), out))
           return;
         node_.diag.warn("transactions",

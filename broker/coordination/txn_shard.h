@@ -56,7 +56,7 @@ class TxnShard final : public Shard<TxnKind> {
     return std::static_pointer_cast<TxnShard>(shared_from_this());
   }
   void handle(TxnRequest request, io::Executor& back, TxnDone done);
-  bool has_checked(const txn::AddPartitions& request);
+  void begin_checks(const std::string& id, txn::AddPartitions* add);
   void check(const txn::Transaction& transaction, const txn::TopicPartition& at);
   void ask_for_id();
   txn::Config core_config() const;

@@ -25,6 +25,15 @@ ErrorCode check_producer(const Transaction* current, const Producer& producer) {
   return ErrorCode::kNone;
 }
 
+// Only leaders wait for a check. librdkafka cannot abort while its own request is being refused.
+bool awaits_check(const AddPartitions& request, const Transaction& current) {
+  if (!request.verify_only && request.client_version < kEpochPerTransaction) return false;
+  return !request.unchecked.empty() ||
+         std::ranges::any_of(request.partitions, [&](const TopicPartition& at) {
+           return current.unchecked.contains(at);
+         });
+}
+
 }  // namespace
 
 void TxnCoordinator::handle(const Call& call, const AddPartitions& request, Output& out) {
@@ -33,6 +42,7 @@ void TxnCoordinator::handle(const Call& call, const AddPartitions& request, Outp
   const Transaction* current = find(request.id);
   const ErrorCode error = check_producer(current, request.producer);
   if (error != ErrorCode::kNone) return refuse(error);
+  if (awaits_check(request, *current)) return refuse(ErrorCode::kConcurrentTransactions);
   PartitionsAnswer response;
   response.partitions.assign(request.partitions.size(), {});
   const bool is_open = current->is(State::kOngoing);
@@ -48,7 +58,7 @@ void TxnCoordinator::handle(const Call& call, const AddPartitions& request, Outp
   const bool has_all = std::ranges::all_of(request.partitions, [&](const TopicPartition& at) {
     return current->partitions.contains(at);
   });
-  if (request.partitions.empty() || (is_open && has_all)) {
+  if (request.partitions.empty() || (is_open && has_all && request.unchecked.empty())) {
     return answer_after(current->last_append, call.token, std::move(response), out);
   }
   Transaction next = *current;
@@ -60,10 +70,20 @@ void TxnCoordinator::handle(const Call& call, const AddPartitions& request, Outp
   next.state = State::kOngoing;
   next.previous_producer_id = current->producer_id;
   next.partitions.insert(request.partitions.begin(), request.partitions.end());
+  next.unchecked.insert(request.unchecked.begin(), request.unchecked.end());
   next.client_version = request.client_version;
   if (!fits(next)) return refuse(ErrorCode::kUnknownServerError);
   save(std::move(next), call.wall_ms, out);
   answer_after(last_append_, call.token, std::move(response), out);
+}
+
+void TxnCoordinator::on_check_passed(const std::string& id, const TopicPartition& at,
+                                     base::WallMs wall_ms, Output& out) {
+  const Transaction* current = find(id);
+  if (current == nullptr || !current->unchecked.contains(at)) return;
+  Transaction next = *current;
+  next.unchecked.erase(at);
+  save(std::move(next), wall_ms, out);
 }
 
 namespace {
@@ -111,6 +131,7 @@ ErrorCode TxnCoordinator::check_end(const EndTransaction& request,
   if (!is_current && !may_retry && !MUTANT("txn-takes-any-epoch")) {
     return ErrorCode::kProducerFenced;
   }
+  if (request.commit && !current.unchecked.empty()) return ErrorCode::kConcurrentTransactions;
   if (current.is(State::kOngoing)) return ErrorCode::kNone;
   if (may_retry) {
     return matches(current, request.commit) ? ErrorCode::kNone : ErrorCode::kInvalidTxnState;
@@ -177,6 +198,7 @@ void TxnCoordinator::handle(const Call& call, const EndTransaction& request, Out
 void TxnCoordinator::prepare(Transaction next, bool commit, base::WallMs wall_ms, Output& out) {
   next.state = commit ? State::kPrepareCommit : State::kPrepareAbort;
   next.previous_producer_id = next.producer_id;
+  next.unchecked.clear();
   ++(commit ? stats_.committed : stats_.aborted);
   const std::string id = next.id;
   save(std::move(next), wall_ms, out);

@@ -1,5 +1,5 @@
 // A coordinator whose volumes have returned to snapshots lacks later transactions and epochs, and
-// its log does not show that. So before a producer from that log adds a partition, the partition's
+// its log does not show that. So when a producer from that log adds a partition, the partition's
 // leader is asked for them once. This class remembers who was asked, and is pure.
 #pragma once
 
@@ -17,17 +17,17 @@ class PartitionChecks {
   explicit PartitionChecks(base::WallMs broker_started_ms, std::size_t count_max = kChecksMax)
       : broker_started_ms_(broker_started_ms), count_max_(count_max) {}
 
-  // Returns the partitions whose leaders must be asked now. Call end() for each of them.
-  std::vector<TopicPartition> begin(const Transaction& current, const AddPartitions& request);
-  // The next request repeats a check that has not passed.
-  void end(base::ProducerId producer, const TopicPartition& at, bool has_passed);
-  // Returns whether the coordinator may handle the request.
-  bool allows(const Transaction& current, const AddPartitions& request) const;
+  // Returns those partitions of the request that have yet to pass a check.
+  std::vector<TopicPartition> unchecked(const Transaction& current,
+                                        const AddPartitions& request) const;
+  // Returns whether the leader must be asked now. If so, call end() afterwards.
+  bool begin(base::ProducerId producer, const TopicPartition& at);
+  // A check that has not passed may begin again.
+  void end(base::ProducerId producer, const TopicPartition& at, bool passes);
 
  private:
   enum class Check : std::uint8_t { kDue, kAsked, kPassed };
-  Check check_of(const Transaction& current, const AddPartitions& request,
-                 const TopicPartition& at) const;
+  bool has_passed(base::ProducerId producer, const TopicPartition& at) const;
 
   const base::WallMs broker_started_ms_;
   const std::size_t count_max_;

@@ -9,8 +9,8 @@ namespace {
 
 class Checks : public ::testing::Test {
  protected:
-  std::size_t begin() { return checks.begin(*bench.find(add.id), add).size(); }
-  bool allows() { return checks.allows(*bench.find(add.id), add); }
+  bool begin() { return checks.begin(add.producer.id, add.partitions[0]); }
+  bool allows() { return checks.unchecked(*bench.find(add.id), add).empty(); }
   void end(bool has_passed) { checks.end(add.producer.id, add.partitions[0], has_passed); }
   bool fences(AppendNumber asked_at, std::int16_t epoch) {
     Output out;
@@ -30,8 +30,8 @@ TEST_F(Checks, AreMadeOnceForALoadedProducer) {
   EXPECT_TRUE(allows());
   bench.restart();
   for (const bool has_passed : {false, true}) {
-    EXPECT_EQ(begin(), 1U);
-    EXPECT_EQ(begin(), 0U);
+    EXPECT_TRUE(begin());
+    EXPECT_FALSE(begin());
     EXPECT_FALSE(allows());
     end(has_passed);
     EXPECT_EQ(allows(), has_passed);
@@ -49,9 +49,31 @@ TEST_F(Checks, LeaveAContinuedTransactionAlone) {
   EXPECT_TRUE(allows());
   add.is_sent_once = true;
   EXPECT_FALSE(allows());
-  EXPECT_TRUE(PartitionChecks(bench.wall()).allows(*bench.find("x"), add));
+  EXPECT_TRUE(PartitionChecks(bench.wall()).unchecked(*bench.find("x"), add).empty());
   ASSERT_EQ(bench.end("x", add.producer, true).error, ErrorCode::kNone);
-  EXPECT_EQ(begin(), 0U) << "the marker may not be written yet";
+  EXPECT_TRUE(allows()) << "the marker may not be written yet";
+}
+
+// Goal: an unchecked partition holds up only its own records and the commit, under any coordinator.
+TEST_F(Checks, DelayNeitherTheClientsAdditionNorAnAbort) {
+  add.unchecked = add.partitions;
+  add.partitions.push_back({"t", 1});
+  for (const bool commits : {false, true}) {
+    ASSERT_EQ(bench.answer<PartitionsAnswer>(bench.send(add)).error, ErrorCode::kNone);
+    bench.restart();
+    EXPECT_EQ(bench.verify("x", add.producer, 0), ErrorCode::kConcurrentTransactions);
+    EXPECT_EQ(bench.verify("x", add.producer, 1), ErrorCode::kNone);
+    EXPECT_EQ(bench.end("x", add.producer, true).error, ErrorCode::kConcurrentTransactions);
+    Output out;
+    if (commits) bench.shard->on_check_passed("x", {"t", 0}, bench.wall(), out);
+    bench.take(std::move(out));
+    bench.restart();
+    EXPECT_EQ(bench.end("x", add.producer, commits).error, ErrorCode::kNone);
+    bench.write_markers();
+  }
+  add.client_version = 2;
+  EXPECT_EQ(bench.answer<PartitionsAnswer>(bench.send(add)).error,
+            ErrorCode::kConcurrentTransactions);
 }
 
 // Goal: the memory is bounded, and a request beyond the bound still completes.
@@ -60,12 +82,14 @@ TEST_F(Checks, AreForgottenForOtherProducersAtTheLimit) {
                             .producer = bench.init("y").producer,
                             .partitions = {{"t", 0}, {"t", 1}, {"t", 2}}};
   bench.restart();
-  ASSERT_EQ(begin(), 1U);
+  ASSERT_TRUE(begin());
   end(true);
-  for (const auto& at : checks.begin(*bench.find("y"), large))
+  for (const auto& at : large.partitions) {
+    ASSERT_TRUE(checks.begin(large.producer.id, at));
     checks.end(large.producer.id, at, true);
-  EXPECT_TRUE(checks.allows(*bench.find("y"), large));
-  EXPECT_EQ(begin(), 1U);
+  }
+  EXPECT_TRUE(checks.unchecked(*bench.find("y"), large).empty());
+  EXPECT_TRUE(begin());
 }
 
 // Goal: an unknown epoch aborts the transaction in that partition too, unless the answer is late.

@@ -51,6 +51,8 @@ std::optional<Transaction> load(const std::string& id, const wire::TransactionLo
       for (const std::int32_t partition : topic.partition_ids) {
         out.partitions.insert({topic.topic, partition});
       }
+      for (const std::int32_t partition : topic.moldau_unchecked)
+        out.unchecked.insert({topic.topic, partition});
     }
   }
   for (const auto& topic : saved.moldau_last_aborts) {
@@ -84,6 +86,8 @@ Record encode_transaction(const Transaction& transaction) {
         topics.push_back({.topic = at.topic, .partition_ids = {}});
       }
       topics.back().partition_ids.push_back(at.partition);
+      if (transaction.unchecked.contains(at))
+        topics.back().moldau_unchecked.push_back(at.partition);
     }
   }
   for (auto& topics = saved.moldau_last_aborts;

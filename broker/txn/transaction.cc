@@ -46,7 +46,8 @@ bool Transaction::same_record(const Transaction& other) const {
          timeout_ms == other.timeout_ms && partitions == other.partitions &&
          started_ms == other.started_ms && updated_ms == other.updated_ms &&
          client_version == other.client_version && last_aborts == other.last_aborts &&
-         retires_producer == other.retires_producer && numbers == other.numbers;
+         retires_producer == other.retires_producer && numbers == other.numbers &&
+         unchecked == other.unchecked;
 }
 
 }  // namespace broker::txn

@@ -75,6 +75,8 @@ struct Transaction {
   LastAborts last_aborts;           // These are the aborts of the present epoch.
   Numbers numbers;
   bool retires_producer = false;  // retire_producer() follows once the markers are written.
+  // These of its partitions take no records and no commit until PartitionChecks has passed them.
+  std::set<TopicPartition> unchecked;
 
   // Not in the log.
   std::optional<base::Instant> started_at;    // by the clock that does not jump

@@ -84,6 +84,7 @@ struct AddPartitions {
   std::int16_t client_version = 0;  // 0: the client added them; 2: by its writes
   // Clients send this once per partition and transaction. Leaders and AddOffsetsToTxn repeat it.
   bool is_sent_once = false;
+  std::vector<TopicPartition> unchecked;  // See PartitionChecks::unchecked().
 };
 struct EndTransaction {
   std::string id;
@@ -185,6 +186,9 @@ class TxnCoordinator {
   // Every marker of the order is durable. A late word about an older order changes nothing.
   void on_markers_written(OrderNumber number, const std::string& id, LastAborts written,
                           base::WallMs wall_ms, Output& out);
+  // The partition has nothing of this producer that the coordinator does not know.
+  void on_check_passed(const std::string& id, const TopicPartition& at, base::WallMs wall_ms,
+                       Output& out);
   // The partition has `epoch`, or a transaction in it, which this coordinator does not know. Fences
   // the producer and returns true, unless its last_append is no longer `asked_at`.
   bool on_unknown_epoch(const std::string& id, AppendNumber asked_at, const TopicPartition& at,

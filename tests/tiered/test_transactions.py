@@ -226,6 +226,39 @@ def coordinator_returns_to_a_snapshot(case: str, sites: TieredSites) -> None:
           "the losses")
 
 
+def offline_partition_is_added_after_a_restart(sites: TieredSites) -> None:
+    """The coordinator cannot ask the leader of `away`. That holds up neither another partition nor the abort."""
+    cluster = sites.new_cluster(2, 1, SMALL_COORDINATORS)
+    cluster.start()
+    commands = sites.commands(cluster.broker(1).bootstrap)
+    commands.run("topic", "create", "events", "away")
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "job", "log_level": 0})
+    producer.init_transactions(WAIT)
+    for topic, to in ("__transaction_state", "1"), ("events", "1"), ("away", "2"):
+        commands.run("partition", "move", topic, "0", "--to", to, "--yes")
+    cluster.broker(1).restart()
+    cluster.broker(2).stop()
+    producer.begin_transaction()
+    for topic in "away", "events":
+        producer.produce(topic, "aborted", partition=0)
+    until_equal("the unsent records", WAIT, lambda: producer.flush(0.1), 1)
+    producer.abort_transaction(WAIT)
+    cluster.broker(2).start()
+    begin_with(producer, "new")
+    producer.produce("away", "new", partition=0)
+    producer.commit_transaction(WAIT)
+    until_equal("the committed records", WAIT, lambda: consume(commands, "events") + consume(commands, "away"),
+                "new\nnew\n")
+    equal(reported(commands), [], "the losses")
+
+
+def wrong_time_is_refused(sites: TieredSites) -> None:
+    for value, words in ("2026-01-01", "a time of day"), ("2999-01-01T00:00Z", "in the future"):
+        node = sites.new_moldau({"moldau.transaction.fence.before": value})
+        ended = subprocess.run(node.command(), capture_output=True, text=True, timeout=WAIT, check=False)
+        equal((ended.returncode != 0, words in ended.stderr), (True, True), f"the refusal in {ended.stderr!r}")
+
+
 def run_transactions(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "transactions: restarted applications work after a return to a volume snapshot",
               applications_restart_after_a_snapshot, long=True)
@@ -236,6 +269,9 @@ def run_transactions(suite: Suite, sites: TieredSites) -> None:
     for case in "before the transaction", "within the transaction", "declared":
         sites.run(suite, f"transactions: a producer is fenced after its coordinator's snapshot, {case}",
                   functools.partial(coordinator_returns_to_a_snapshot, case), long=True)
+    sites.run(suite, "transactions: a restarted coordinator adds an offline partition",
+              offline_partition_is_added_after_a_restart, long=True)
+    sites.run(suite, "transactions: a wrong time for fencing is refused", wrong_time_is_refused, long=True)
     sites.run(suite, "transactions: an abort after a lost commit marker reports the loss",
               functools.partial(commit_meets_an_unclean_election, "events"), long=True)
     sites.run(suite, "transactions: an unclean coordinator completes a prepared commit",
