@@ -1,6 +1,7 @@
 #include "tests/sim/cluster/share/txn_writer.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "common/record/builder.h"
@@ -52,7 +53,9 @@ void TxnWriter::begin() {
   if (is_done_) return;
   written_.clear();
   commits_ = random_.chance(3, 5);
-  soon([this] { keeps_epoch ? add_partition() : produce(); });
+  const bool has_added = std::exchange(has_added_early_, false);
+  if (has_added) leader_.find_leader();
+  soon([this, has_added] { keeps_epoch && !has_added ? add_partition() : produce(); });
 }
 
 void TxnWriter::add_partition() {
@@ -69,6 +72,8 @@ void TxnWriter::add_partition() {
     if (error == ErrorCode::kProducerFenced) return give_up();
     if (went_wrong(response != nullptr, error)) return;
     is_adding_ = false;
+    is_done_ = has_added_early_;
+    if (is_done_) return;
     leader_.find_leader();
     produce();
   });

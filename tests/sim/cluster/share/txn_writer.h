@@ -27,6 +27,12 @@ class TxnWriter : public Keeper {
     has_committed_ = has_aborted_ = false;
     begin();
   }
+  // It adds the partition to its next transaction, and is done again until resume().
+  void add_early() {
+    is_done_ = false;
+    has_added_early_ = true;
+    add_partition();
+  }
   // It is done again afterwards.
   void end_paused(bool commit) {
     commits_ = commit;
@@ -61,6 +67,7 @@ class TxnWriter : public Keeper {
   std::int32_t sequence_ = 0;
   std::map<std::int64_t, Value> written_;  // These are the open transaction's values by offset.
   bool is_adding_ = false;
+  bool has_added_early_ = false;
   bool commits_ = false;
   bool has_committed_ = false;
   bool has_aborted_ = false;

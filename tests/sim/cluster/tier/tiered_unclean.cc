@@ -45,6 +45,10 @@ class TieredUnclean : private TieredCluster {
              !has_open_transaction(*leader_of(topic_));
     });
     world.run_for(std::chrono::seconds(5));  // The coordinator completes the transaction.
+    if (writer_->keeps_epoch && random.chance(2, 3)) {
+      writer_->add_early();  // The next coordinator then leaves the lost marker to the leader.
+      await("the next transaction", [this] { return writer_->is_done(); });
+    }
     if (!leave_only(outdated)) return;
     forget_from(topic_, 0);
     commits ? abort_after_lost_commit(outdated) : go_on_with(outdated, random.chance(1, 3));
