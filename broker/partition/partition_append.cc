@@ -84,9 +84,8 @@ bool admit_batch(LockedPartition& locked, BatchAppend& append, AppendOrigin orig
                      "first one";
     return false;
   }
-  // Outside transactions, OUT_OF_ORDER_SEQUENCE_NUMBER would do the same harm as in is_early().
-  if (append.follows_refused && verdict.gap &&
-      (verdict.kind == ProducerVerdict::Kind::kAppend || !view.is_transactional())) {
+  // OUT_OF_ORDER_SEQUENCE_NUMBER would do the same harm as in is_early(), or abort a transaction.
+  if (append.follows_refused && verdict.gap) {
     append.error = ErrorCode::kNotLeaderOrFollower;
     append.message = locked.partition.name().to_string() +
                      " waits for an earlier batch of this producer, which it has refused";

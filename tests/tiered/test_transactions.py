@@ -13,7 +13,7 @@ from harness.checks import equal
 from harness.minio import TieredSites
 from harness.node import Moldau
 from harness.suite import Suite
-from harness.wait import until, until_equal
+from harness.wait import retry_while, until, until_equal
 from tiered.backups import TIERED, await_bucket, consume, lose, new_node, output, reported
 from tiered.raw_topic import LATEST, WAIT, RawTopic, RawTransactions
 
@@ -252,6 +252,34 @@ def offline_partition_is_added_after_a_restart(sites: TieredSites) -> None:
     equal(reported(commands), [], "the losses")
 
 
+def no_batch_overtakes_an_unverified_one(sites: TieredSites) -> None:
+    """The coordinator is away for a producer's first batch, and is back for the second."""
+    cluster = sites.new_cluster(2, 1, SMALL_COORDINATORS)
+    cluster.start()
+    commands = sites.commands(cluster.bootstrap)
+    commands.run("topic", "create", "events")
+    run_application(cluster.broker(1), "other", "first")
+    for name, to in ("__transaction_state", "1"), ("events", "2"):
+        commands.run("partition", "move", name, "0", "--to", to, "--yes")
+    coordinator, leader = (RawTopic(broker, "events") for broker in cluster.brokers)
+    producer_id, epoch = RawTransactions(coordinator, "job").identity.values()
+    coordinator.peer.ask("AddPartitionsToTxn", 3, V3AndBelowTransactionalId="job", V3AndBelowProducerId=producer_id,
+                         V3AndBelowProducerEpoch=epoch, V3AndBelowTopics=[{"Name": "events", "Partitions": [0]}])
+
+    def send(sequence: int) -> int:
+        batch = {"records": [[None, "x"]], "time": 0, "transactional": True, "producer": (producer_id, epoch, sequence)}
+        answer = leader.peer.ask("Produce", 9, TransactionalId="job", Acks=-1, TimeoutMs=20000,
+                                 TopicData=[{"Name": "events", "PartitionData": [{"Index": 0, "Records": [batch]}]}])
+        return int(answer["Responses"][0]["PartitionResponses"][0]["ErrorCode"])
+
+    not_leader, not_enough_replicas = 6, 19
+    cluster.broker(1).stop()
+    equal(send(0), not_enough_replicas, "the error without a coordinator")
+    cluster.broker(1).start()
+    equal([retry_while({not_enough_replicas}, functools.partial(send, n)) for n in (1, 0, 1)], [not_leader, 0, 0],
+          "the errors of the second batch and of both retries")
+
+
 def wrong_time_is_refused(sites: TieredSites) -> None:
     for value, words in ("2026-01-01", "a time of day"), ("2999-01-01T00:00Z", "in the future"):
         node = sites.new_moldau({"moldau.transaction.fence.before": value})
@@ -271,6 +299,8 @@ def run_transactions(suite: Suite, sites: TieredSites) -> None:
                   functools.partial(coordinator_returns_to_a_snapshot, case), long=True)
     sites.run(suite, "transactions: a restarted coordinator adds an offline partition",
               offline_partition_is_added_after_a_restart, long=True)
+    sites.run(suite, "transactions: no batch overtakes an unverified one", no_batch_overtakes_an_unverified_one,
+              long=True)
     sites.run(suite, "transactions: a wrong time for fencing is refused", wrong_time_is_refused, long=True)
     sites.run(suite, "transactions: an abort after a lost commit marker reports the loss",
               functools.partial(commit_meets_an_unclean_election, "events"), long=True)

@@ -97,7 +97,7 @@ void ProduceOperation::check(Node& node) {
         item.partition = found->partitions[static_cast<std::size_t>(data.index)];
         check_batch(node, item);
       }
-      track_refusal(item);
+      if (!item.unverified) track_refusal(item);  // take_verdict() does it in their order.
     }
   }
 }

@@ -93,7 +93,7 @@ class ProduceOperation final : public PartitionListener,
   const bool reads_all_;  // of the records, compressed ones too
   Node& node_;
   Reactor& reactor_;
-  RefusedBatches& refused_;  // The connection owns it, so only run_produce_operations may use it.
+  RefusedBatches& refused_;  // The connection owns it, and lives until the reply is sent.
   const Permit may_;
   std::string client_id_;
   std::string listener_;

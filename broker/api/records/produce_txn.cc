@@ -200,8 +200,10 @@ void ProduceOperation::take_verdict(Item& item, ErrorCode error, base::BytesView
                std::string(wire::name(error)));
   } else if (item.append.error == ErrorCode::kNone) {
     item.fit = true;
+    track_refusal(item);
     item.partition->append(item.append, node_.clock.wall_ms());
   }
+  if (item.append.error != ErrorCode::kNone) track_refusal(item);
   item.partition->txns.end_verification(producer.id, *item.append.guard);
 }
 
