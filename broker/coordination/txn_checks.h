@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <optional>
+#include <vector>
 
 #include "broker/node/node.h"
 #include "broker/txn/txn_coordinator.h"
@@ -17,9 +18,16 @@ using UnknownEpoch = std::optional<base::ProducerEpoch>;
 UnknownEpoch find_unknown_epoch(Node& node, const txn::TopicPartition& at,
                                 const txn::Producer& producer);
 
-// Asks the leader. `done` is called on the reactor, and at once if this broker leads.
-void ask_unknown_epoch(Node& node, Reactor& reactor, const txn::TopicPartition& at,
-                       const txn::Producer& producer,
-                       std::move_only_function<void(UnknownEpoch)> done);
+struct CheckResult {
+  txn::TopicPartition at;
+  UnknownEpoch epoch;
+};
+
+// Sends one request to each leader, and calls `done` on the reactor with each response. The call
+// for this broker's own partitions comes at once.
+void ask_unknown_epochs(Node& node, Reactor& reactor,
+                        const std::vector<txn::TopicPartition>& partitions,
+                        const txn::Producer& producer,
+                        const std::function<void(const std::vector<CheckResult>&)>& done);
 
 }  // namespace broker

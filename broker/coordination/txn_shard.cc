@@ -8,7 +8,6 @@
 #include "broker/coordination/core/byte_limit.h"
 #include "broker/coordination/producer_ids.h"
 #include "broker/coordination/shard_impl.h"
-#include "broker/coordination/txn_checks.h"
 #include "broker/hosting/hosting.h"
 #include "broker/membership/loss_reports.h"
 #include "common/base/calendar.h"
@@ -231,41 +230,49 @@ void TxnShard::begin_checks(const std::string& id, txn::AddPartitions* add) {
   const auto found = core()->transactions().find(id);
   if (found == core()->transactions().end()) return;
   const txn::Transaction& current = found->second;
+  const txn::Producer producer{current.producer_id, current.epoch};
   std::vector<txn::TopicPartition> due;
-  if (add != nullptr && node_.image()->level() >= base::kLossLevel)
-    due = checks_->unchecked(current, *add);
-  const bool has_new = !due.empty();
-  due.insert(due.end(), current.unchecked.begin(), current.unchecked.end());
-  // A leader on this broker answers at once, and may fence the producer.
-  for (const txn::TopicPartition& at : due) {
-    if (!current.is_preparing() && checks_->begin(current.producer_id, at)) check(current, at);
+  const auto begin_check = [&](const txn::TopicPartition& at) {
+    if (checks_->begin(producer.id, at)) due.push_back(at);
+  };
+  if (add != nullptr && node_.image()->level() >= base::kLossLevel) {
+    add->unchecked = checks_->unchecked(current, *add);
+    std::ranges::for_each(add->unchecked, begin_check);
   }
-  if (has_new) add->unchecked = checks_->unchecked(current, *add);
+  for (std::size_t i = 0; add != nullptr && i < add->partitions.size(); ++i) {
+    if (current.unchecked.contains(add->partitions[i])) begin_check(add->partitions[i]);
+  }
+  // Failed checks are repeated together, because each response writes the transaction's record.
+  if (add == nullptr || !due.empty()) std::ranges::for_each(current.unchecked, begin_check);
+  if (due.empty()) return;
+  ask_unknown_epochs(
+      node_, reactor_, due, producer,
+      [self = self(), core_incarnation = incarnation(), id, producer](const auto& results) {
+        if (self->incarnation() == core_incarnation && self->core() != nullptr)
+          self->end_checks(id, producer, results);
+      });
+  if (add != nullptr && !add->unchecked.empty()) add->unchecked = checks_->unchecked(current, *add);
 }
 
-void TxnShard::check(const txn::Transaction& transaction, const txn::TopicPartition& at) {
-  const txn::Producer producer{transaction.producer_id, transaction.epoch};
-  ask_unknown_epoch(
-      node_, reactor_, at, producer,
-      [this, kept = self(), core_incarnation = incarnation(), id = transaction.id,
-       asked_at = transaction.last_append, producer, at](UnknownEpoch epoch) {
-        if (incarnation() != core_incarnation || core() == nullptr) return;
-        checks_->end(producer.id, at, epoch == txn::kNoEpoch);
-        txn::Output out;
-        if (epoch == txn::kNoEpoch) {
-          core()->on_check_passed(id, at, node_.clock.wall_ms(), out);
-          return take(std::move(out));
-        }
-        if (!epoch ||
-            !core()->on_unknown_epoch(id, asked_at, at, *epoch, node_.clock.wall_ms(), out))
-          return;
-        node_.diag.warn("transactions",
-                        "a producer is fenced, because a partition has an epoch or a transaction "
-                        "that its coordinator does not know, as after a return to snapshots",
-                        {{"transactional_id", id},
-                         {"partition", at.topic + "-" + std::to_string(at.partition)}});
-        take(std::move(out));
-      });
+void TxnShard::end_checks(const std::string& id, const txn::Producer& producer,
+                          const std::vector<CheckResult>& results) {
+  const base::WallMs now = node_.clock.wall_ms();
+  txn::Output out;
+  std::vector<txn::TopicPartition> passed;
+  for (const auto& [at, epoch] : results) {
+    if (!checks_->end(producer.id, at, epoch == txn::kNoEpoch) || !epoch) continue;
+    if (epoch == txn::kNoEpoch) {
+      passed.push_back(at);
+    } else if (core()->on_unknown_epoch(id, producer, at, *epoch, now, out)) {
+      node_.diag.warn(
+          "transactions",
+          "a producer is fenced, because a partition has an epoch or a transaction "
+          "that its coordinator does not know, as after a return to snapshots",
+          {{"transactional_id", id}, {"partition", at.topic + "-" + std::to_string(at.partition)}});
+    }
+  }
+  core()->on_checks_passed(id, passed, now, out);
+  take(std::move(out));
 }
 
 void TxnShard::ask_for_id() {

@@ -6,8 +6,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/coordination/shard.h"
+#include "broker/coordination/txn_checks.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/coordination/txn_markers.h"
 #include "broker/txn/partition_checks.h"
@@ -57,7 +59,8 @@ class TxnShard final : public Shard<TxnKind> {
   }
   void handle(TxnRequest request, io::Executor& back, TxnDone done);
   void begin_checks(const std::string& id, txn::AddPartitions* add);
-  void check(const txn::Transaction& transaction, const txn::TopicPartition& at);
+  void end_checks(const std::string& id, const txn::Producer& producer,
+                  const std::vector<CheckResult>& results);
   void ask_for_id();
   txn::Config core_config() const;
 

@@ -77,13 +77,14 @@ void TxnCoordinator::handle(const Call& call, const AddPartitions& request, Outp
   answer_after(last_append_, call.token, std::move(response), out);
 }
 
-void TxnCoordinator::on_check_passed(const std::string& id, const TopicPartition& at,
-                                     base::WallMs wall_ms, Output& out) {
+void TxnCoordinator::on_checks_passed(const std::string& id,
+                                      const std::vector<TopicPartition>& passed,
+                                      base::WallMs wall_ms, Output& out) {
   const Transaction* current = find(id);
-  if (current == nullptr || !current->unchecked.contains(at)) return;
+  if (current == nullptr || current->unchecked.empty()) return;
   Transaction next = *current;
-  next.unchecked.erase(at);
-  save(std::move(next), wall_ms, out);
+  for (const TopicPartition& at : passed) next.unchecked.erase(at);
+  if (next.unchecked.size() < current->unchecked.size()) save(std::move(next), wall_ms, out);
 }
 
 namespace {
@@ -198,7 +199,8 @@ void TxnCoordinator::handle(const Call& call, const EndTransaction& request, Out
 void TxnCoordinator::prepare(Transaction next, bool commit, base::WallMs wall_ms, Output& out) {
   next.state = commit ? State::kPrepareCommit : State::kPrepareAbort;
   next.previous_producer_id = next.producer_id;
-  next.unchecked.clear();
+  // A marker in these partitions could only abort another transaction, without a report.
+  for (const TopicPartition& at : std::exchange(next.unchecked, {})) next.partitions.erase(at);
   ++(commit ? stats_.committed : stats_.aborted);
   const std::string id = next.id;
   save(std::move(next), wall_ms, out);
@@ -212,6 +214,7 @@ void TxnCoordinator::retire(Transaction next, base::WallMs wall_ms, Output& out)
   const bool commits = next.is(State::kPrepareCommit) &&
                        (next.client_version >= kEpochPerTransaction || next.numbers.last != 0);
   next.retires_producer = commits;
+  next.unchecked.clear();
   if (!commits) next.retire_producer();
   if (next.is_open()) return prepare(std::move(next), commits, wall_ms, out);
   save(std::move(next), wall_ms, out);

@@ -121,13 +121,16 @@ void TxnCoordinator::fence(const Transaction& current, base::ProducerEpoch may_g
 
 // Leaders report what a marker aborts if it skips an epoch. Other partitions may have even later
 // epochs, so it skips many. The producer ID stays, so that their leaders recognize it.
-bool TxnCoordinator::on_unknown_epoch(const std::string& id, AppendNumber asked_at,
+bool TxnCoordinator::on_unknown_epoch(const std::string& id, const Producer& asked,
                                       const TopicPartition& at, base::ProducerEpoch epoch,
                                       base::WallMs wall_ms, Output& out) {
   constexpr int kSkippedEpochs = 1'000;
   const Transaction* current = find(id);
-  if (current == nullptr || current->last_append != asked_at) return false;
+  if (current == nullptr || current->is_preparing() ||
+      asked != Producer{current->producer_id, current->epoch})
+    return false;
   Transaction next = *current;
+  next.unchecked.clear();
   if (!next.is_open()) next.started_ms = wall_ms;
   if (next.partitions.insert(at).second && !fits(next)) next.partitions.erase(at);
   next.epoch = base::ProducerEpoch(static_cast<std::int16_t>(

@@ -38,9 +38,11 @@ bool PartitionChecks::begin(base::ProducerId producer, const TopicPartition& at)
   return true;
 }
 
-void PartitionChecks::end(base::ProducerId producer, const TopicPartition& at, bool passes) {
+bool PartitionChecks::end(base::ProducerId producer, const TopicPartition& at, bool passes) {
   const auto own = checks_.find(producer);
-  if (own != checks_.end()) own->second[at] = passes ? Check::kPassed : Check::kDue;
+  if (own == checks_.end() || own->second[at] != Check::kAsked) return false;
+  own->second[at] = passes ? Check::kPassed : Check::kDue;
+  return true;
 }
 
 }  // namespace broker::txn

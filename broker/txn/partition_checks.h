@@ -22,8 +22,8 @@ class PartitionChecks {
                                         const AddPartitions& request) const;
   // Returns whether the leader must be asked now. If so, call end() afterwards.
   bool begin(base::ProducerId producer, const TopicPartition& at);
-  // A check that has not passed may begin again.
-  void end(base::ProducerId producer, const TopicPartition& at, bool passes);
+  // A check that has not passed may begin again. Returns false if the answer is outdated.
+  bool end(base::ProducerId producer, const TopicPartition& at, bool passes);
 
  private:
   enum class Check : std::uint8_t { kDue, kAsked, kPassed };

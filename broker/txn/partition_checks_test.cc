@@ -12,10 +12,10 @@ class Checks : public ::testing::Test {
   bool begin() { return checks.begin(add.producer.id, add.partitions[0]); }
   bool allows() { return checks.unchecked(*bench.find(add.id), add).empty(); }
   void end(bool has_passed) { checks.end(add.producer.id, add.partitions[0], has_passed); }
-  bool fences(AppendNumber asked_at, std::int16_t epoch) {
+  bool fences(Producer asked, std::int16_t epoch) {
     Output out;
     const bool has_fenced = bench.shard->on_unknown_epoch(
-        "x", asked_at, {"t", 7}, base::ProducerEpoch(epoch), bench.wall(), out);
+        "x", asked, {"t", 7}, base::ProducerEpoch(epoch), bench.wall(), out);
     bench.take(std::move(out));
     return has_fenced;
   }
@@ -65,10 +65,11 @@ TEST_F(Checks, DelayNeitherTheClientsAdditionNorAnAbort) {
     EXPECT_EQ(bench.verify("x", add.producer, 1), ErrorCode::kNone);
     EXPECT_EQ(bench.end("x", add.producer, true).error, ErrorCode::kConcurrentTransactions);
     Output out;
-    if (commits) bench.shard->on_check_passed("x", {"t", 0}, bench.wall(), out);
+    if (commits) bench.shard->on_checks_passed("x", add.unchecked, bench.wall(), out);
     bench.take(std::move(out));
     bench.restart();
     EXPECT_EQ(bench.end("x", add.producer, commits).error, ErrorCode::kNone);
+    EXPECT_EQ(bench.orders.at(0).partitions.size(), commits ? 2U : 1U);
     bench.write_markers();
   }
   add.client_version = 2;
@@ -94,16 +95,15 @@ TEST_F(Checks, AreForgottenForOtherProducersAtTheLimit) {
 
 // Goal: an unknown epoch aborts the transaction in that partition too, unless the answer is late.
 TEST_F(Checks, FenceAboveTheUnknownEpoch) {
-  const AppendNumber earlier = bench.find("x")->last_append;
   ASSERT_EQ(bench.add("x", add.producer), ErrorCode::kNone);
-  EXPECT_FALSE(fences(earlier, 5));
-  ASSERT_TRUE(fences(bench.find("x")->last_append, 5));
+  ASSERT_TRUE(fences(add.producer, 5));
   EXPECT_FALSE(bench.orders.at(0).commit);
   EXPECT_EQ(bench.orders[0].partitions, (std::vector<TopicPartition>{{"t", 0}, {"t", 7}}));
   bench.write_markers();
   EXPECT_EQ(bench.init("x", add.producer).error, ErrorCode::kProducerFenced);
   EXPECT_EQ(bench.init("x").producer, producer(1000, 1006));
-  ASSERT_TRUE(fences(bench.find("x")->last_append, 32'000));
+  EXPECT_FALSE(fences(add.producer, 5));
+  ASSERT_TRUE(fences(producer(1000, 1006), 32'000));
   bench.write_markers();
   EXPECT_EQ(bench.init("x").producer, producer(1001, 0));
 }

@@ -186,12 +186,12 @@ class TxnCoordinator {
   // Every marker of the order is durable. A late word about an older order changes nothing.
   void on_markers_written(OrderNumber number, const std::string& id, LastAborts written,
                           base::WallMs wall_ms, Output& out);
-  // The partition has nothing of this producer that the coordinator does not know.
-  void on_check_passed(const std::string& id, const TopicPartition& at, base::WallMs wall_ms,
-                       Output& out);
+  // The partitions have nothing of this producer that the coordinator does not know.
+  void on_checks_passed(const std::string& id, const std::vector<TopicPartition>& passed,
+                        base::WallMs wall_ms, Output& out);
   // The partition has `epoch`, or a transaction in it, which this coordinator does not know. Fences
-  // the producer and returns true, unless its last_append is no longer `asked_at`.
-  bool on_unknown_epoch(const std::string& id, AppendNumber asked_at, const TopicPartition& at,
+  // the producer and returns true, unless it is ending a transaction or is no longer `asked`.
+  bool on_unknown_epoch(const std::string& id, const Producer& asked, const TopicPartition& at,
                         base::ProducerEpoch epoch, base::WallMs wall_ms, Output& out);
   // The answer to wants_producer_id.
   void give_producer_id(std::variant<base::ProducerId, wire::ErrorCode> id, base::Instant now,
