@@ -280,6 +280,31 @@ def no_batch_overtakes_an_unverified_one(sites: TieredSites) -> None:
           "the errors of the second batch and of both retries")
 
 
+def offsets_wait_for_a_check(sites: TieredSites) -> None:
+    """The group's broker is away when a restarted coordinator asks it. All clients know the resulting errors."""
+    cluster = sites.new_cluster(2, 1, SMALL_COORDINATORS)
+    cluster.start()
+    commands = sites.commands(cluster.bootstrap)
+    commands.run("topic", "create", "events")
+    run_application(cluster.broker(1), "other", "first")
+    commands.run("group", "seek", "job", "--topic", "events", "--to", "0", "--execute")
+    for name, to in ("__transaction_state", "1"), ("__consumer_offsets", "2"):
+        commands.run("partition", "move", name, "0", "--to", to, "--yes")
+    names = {"TransactionalId": "job", "GroupId": "job",
+             **RawTransactions(RawTopic(cluster.broker(1), "events"), "job").identity}
+    cluster.broker(1).restart()
+    cluster.broker(2).stop()
+    coordinator_errors, peer = {14, 15, 16}, RawTopic(cluster.broker(1), "events").peer
+    equal(retry_while(coordinator_errors, lambda: peer.ask("AddOffsetsToTxn", 3, **names)["ErrorCode"]), 0, "adding")
+    cluster.broker(2).start()
+    peer = RawTopic(cluster.broker(2), "events").peer
+
+    def commit() -> int:
+        answer = peer.ask("TxnOffsetCommit", 2, **names, Topics=[{"Name": "events", "Partitions": [{}]}])
+        return int(answer["Topics"][0]["Partitions"][0]["ErrorCode"])
+    equal(retry_while(coordinator_errors, commit), 0, "the error of the offsets")
+
+
 def wrong_time_is_refused(sites: TieredSites) -> None:
     for value, words in ("2026-01-01", "a time of day"), ("2999-01-01T00:00Z", "in the future"):
         node = sites.new_moldau({"moldau.transaction.fence.before": value})
@@ -301,6 +326,7 @@ def run_transactions(suite: Suite, sites: TieredSites) -> None:
               offline_partition_is_added_after_a_restart, long=True)
     sites.run(suite, "transactions: no batch overtakes an unverified one", no_batch_overtakes_an_unverified_one,
               long=True)
+    sites.run(suite, "transactions: offsets wait for a coordinator's check", offsets_wait_for_a_check, long=True)
     sites.run(suite, "transactions: a wrong time for fencing is refused", wrong_time_is_refused, long=True)
     sites.run(suite, "transactions: an abort after a lost commit marker reports the loss",
               functools.partial(commit_meets_an_unclean_election, "events"), long=True)

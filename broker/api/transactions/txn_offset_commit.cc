@@ -45,6 +45,9 @@ struct Asked {
   ErrorCode told(ErrorCode error) const {
     if (error == ErrorCode::kNotEnoughReplicas) error = ErrorCode::kCoordinatorNotAvailable;
     const std::int16_t version = reply.version();
+    // aiokafka takes CONCURRENT_TRANSACTIONS for a fatal error here.
+    if (error == ErrorCode::kConcurrentTransactions && version < kImplicitSince)
+      error = ErrorCode::kCoordinatorLoadInProgress;
     if (error == ErrorCode::kCoordinatorLoadInProgress && version < kLoadInProgressSince) {
       return ErrorCode::kCoordinatorNotAvailable;
     }
