@@ -25,6 +25,7 @@ class RefusedBatches {
     base::ProducerEpoch epoch;
     std::uint32_t topic_hash = 0;
     std::int32_t partition = 0;
+    bool is_transactional = false;
     friend auto operator<=>(const Key&, const Key&) = default;
   };
 
@@ -32,7 +33,11 @@ class RefusedBatches {
 
   void note(const Key& key, std::int32_t sequence, base::Instant now) {
     busy_until_ = now + kMemory;
-    if (refused_.contains(key)) return;
+    if (const auto found = refused_.find(key); found != refused_.end()) {
+      // An abort gives up refused batches. That shows when a later one comes again without them.
+      if (key.is_transactional) found->second.sequence = sequence;
+      return;
+    }
     if (refused_.size() == kCountMax && now >= full_until_) {
       std::erase_if(refused_, [&](const auto& each) { return now >= each.second.until; });
       if (refused_.size() == kCountMax) full_until_ = busy_until_;

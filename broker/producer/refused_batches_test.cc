@@ -29,5 +29,20 @@ TEST(RefusedBatches, HoldBackAllWhenFull) {
   EXPECT_TRUE(refused.empty());
 }
 
+// Goal: a producer that has aborted does not wait for the batches that it has given up.
+TEST(RefusedBatches, AreGivenUpByAnAbort) {
+  for (const bool is_transactional : {false, true}) {
+    RefusedBatches refused;
+    const RefusedBatches::Key own{.is_transactional = is_transactional};
+    const base::Instant now{};
+    refused.note(own, 0, now);
+    for (const std::int32_t sequence : {1, 2}) {
+      EXPECT_TRUE(refused.follows_refused(own, sequence, now));
+      refused.note(own, sequence, now);
+    }
+    EXPECT_EQ(refused.follows_refused(own, 1, now), !is_transactional);
+  }
+}
+
 }  // namespace
 }  // namespace broker

@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import itertools
 import subprocess
 import time
 from datetime import UTC, datetime
@@ -253,7 +254,7 @@ def offline_partition_is_added_after_a_restart(sites: TieredSites) -> None:
 
 
 def no_batch_overtakes_an_unverified_one(sites: TieredSites) -> None:
-    """The coordinator is away for a producer's first batch, and is back for the second."""
+    """The coordinator is away for a producer's first batch, and is back for a later one."""
     cluster = sites.new_cluster(2, 1, SMALL_COORDINATORS)
     cluster.start()
     commands = sites.commands(cluster.bootstrap)
@@ -276,8 +277,9 @@ def no_batch_overtakes_an_unverified_one(sites: TieredSites) -> None:
     cluster.broker(1).stop()
     equal(send(0), not_enough_replicas, "the error without a coordinator")
     cluster.broker(1).start()
-    equal([retry_while({not_enough_replicas}, functools.partial(send, n)) for n in (1, 0, 1)], [not_leader, 0, 0],
-          "the errors of the second batch and of both retries")
+    later = itertools.count(1)
+    equal([retry_while({not_enough_replicas}, lambda: send(next(later))), send(0), send(1)], [not_leader, 0, 0],
+          "the errors of a later batch and of two retries")
 
 
 def offsets_wait_for_a_check(sites: TieredSites) -> None:

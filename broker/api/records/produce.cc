@@ -113,7 +113,7 @@ void ProduceOperation::track_refusal(Item& item) {
   const RefusedBatches::Key key{
       batch->producer_id(), batch->producer_epoch(),
       base::crc32c(base::as_bytes(topic.name)) ^ static_cast<std::uint32_t>(topic.topic_id.low),
-      item.index};
+      item.index, batch->is_transactional()};
   const base::Instant now = reactor_.executor.now();
   item.append.follows_refused = refused_.follows_refused(key, batch->base_sequence(), now);
   if (wire::retriable(error)) refused_.note(key, batch->base_sequence(), now);
