@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/mutant.h"
+
 namespace broker {
 namespace {
 
@@ -86,6 +88,13 @@ void FetchSession::put(FetchTarget target) {
   }
   FetchTarget& kept = *found->second;
   if (kept.is_quiet) wake(kept.key);
+  // A follower takes no high watermark from a response after which it compares or truncates its
+  // log.
+  if ((target.epoch_end != kept.epoch_end || target.leader_epoch != kept.leader_epoch ||
+       target.fetch_offset < kept.fetch_offset) &&
+      !MUTANT("session-tells-watermark-once")) {
+    kept.told = false;
+  }
   kept.fetch_offset = target.fetch_offset;
   kept.leader_epoch = target.leader_epoch;
   kept.last_fetched_epoch = target.last_fetched_epoch;

@@ -51,6 +51,21 @@ TEST(FetchSessions, RemembersUpdatesAndForgets) {
   EXPECT_EQ(targets_of(*plan.session), (Targets{{"c", 7}, {"b", 5}}));
 }
 
+// Goal: a follower hears the high watermark again once it has compared or truncated its log, even
+// if the partition is idle.
+TEST(FetchSessions, TellsAFollowerAgainWhatItCouldNotUse) {
+  FetchSessions sessions(10, base::Random(1));
+  auto comparing = request_for(0, 0, {{"a", 1}});
+  comparing.topics.at(0).partitions.at(0).moldau_epoch_end = 5;
+  const auto session = sessions.begin(comparing, 12, kNow).session;
+  for (int epoch = 0;
+       const auto& [offset, is_told] : {std::pair(5, false), {7, true}, {6, false}}) {
+    session->targets().front().told = true;
+    sessions.begin(request_for(session->id(), ++epoch, {{"a", offset}}), 12, kNow);
+    EXPECT_EQ(session->targets().front().told, is_told) << offset;
+  }
+}
+
 TEST(FetchSessions, LeavesOutQuietTargetsUntilTheyAreWokenOrNamed) {
   FetchSessions sessions(10, base::Random(1));
   const auto key = [](const char* topic) { return FetchKey{{}, FetchName(topic), 0}; };
