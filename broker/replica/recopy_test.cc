@@ -38,6 +38,19 @@ TEST_F(Recopy, AStampLastsUntilTheNextRemovalOrLeader) {
   EXPECT_FALSE(fetch(3, 50, second));
 }
 
+// Goal: an empty log that a mirror's former leader began at a later offset does not continue there,
+// because it would lack the records that were written below since the failover.
+TEST_F(Recopy, AnEmptyLogOfAFormerMirrorBeginsAtTheLeadersStart) {
+  const auto starts_over = [this](int end) {
+    return may_be_on_abandoned_branch(state, log.start, {base::BrokerId(3), Offset(end)});
+  };
+  EXPECT_FALSE(starts_over(70));
+  role.promoted_epoch = LeaderEpoch(6);
+  elect(1, 6);
+  EXPECT_TRUE(starts_over(70));
+  EXPECT_FALSE(starts_over(10));
+}
+
 // Goal: a new leader's high watermark may be too low and its `removed_end` too high. Neither lets
 // an absent replica pass, nor empties one that may be elected.
 TEST_F(Recopy, SparesReplicasThatMayLead) {
