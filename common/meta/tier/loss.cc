@@ -25,8 +25,12 @@ std::string_view name_of(LossKind kind) {
       return "skipped";
     case LossKind::kAborted:
       return "aborted";
+    case LossKind::kHanging:
+      return "hanging";
     case LossKind::kUnclean:
       return "unclean";
+    case LossKind::kNotMirrored:
+      return "not-mirrored";
   }
   return "other";
 }

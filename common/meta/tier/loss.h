@@ -36,6 +36,8 @@ enum class LossKind : std::uint8_t {
   kSkipped = 5,      // No replica has them any more, and consumers skip them.
   kAborted = 6,      // A transaction was aborted, because its marker is missing.
   kUnclean = 7,      // A replica that may have lacked them has become the leader.
+  kHanging = 8,      // A transaction has outlasted every timeout, and consumers wait at it.
+  kNotMirrored = 9,  // A link's source has deleted them before they were copied.
 };
 // Returns the fixed word that programs see, such as "gap".
 std::string_view name_of(LossKind kind);
