@@ -88,6 +88,7 @@ bool TombstoneCheck::take(base::BytesView records, base::Offset high_watermark) 
     if (stage_ == Stage::kExplaining && !is_extending_ && follows_gap &&
         !std::exchange(has_passed_gap_, true))
       take_first_gap(next, batch->base_offset());
+    if (!is_extending_) take_epoch(*batch);
     take_batch(*batch, budget_bytes);
     next = batch->next_offset();
   }
@@ -109,6 +110,15 @@ bool TombstoneCheck::skip_deleted(base::Offset source_start) {
   return true;
 }
 
+void TombstoneCheck::take_epoch(const record::BatchView& batch) {
+  if (stage_ == Stage::kMirrorHead) {
+    const bool is_at_source = std::ranges::binary_search(source_batches_, batch.last_offset());
+    unconfirmed_epoch_ = is_at_source ? std::nullopt : std::optional(batch.leader_epoch());
+  } else if (stage_ == Stage::kExplaining && unconfirmed_epoch_ == batch.leader_epoch()) {
+    unconfirmed_epoch_.reset();
+  }
+}
+
 void TombstoneCheck::take_batch(const record::BatchView& batch, std::int64_t& budget_bytes) {
   ComparedRecords records(batch, budget_bytes);
   if (stage_ == Stage::kNoting || is_extending_) {
@@ -128,7 +138,7 @@ void TombstoneCheck::take_batch(const record::BatchView& batch, std::int64_t& bu
       const auto [open, is_new] = open_.try_emplace(producer);
       open->second.producer_epoch = batch.producer_epoch();
       if (is_mirror ? std::ranges::binary_search(source_batches_, batch.last_offset())
-                    : is_new || !has_passed_gap_)
+                    : is_new || !may_lack_markers())
         open->second.is_at_source = true;
       if (open_.size() > kCheckedKeysMax) objection_ = "Too many transactions are open to check.";
     }
@@ -167,7 +177,7 @@ void TombstoneCheck::take_marker(const record::BatchView& batch) {
   if (!marker || !open_.contains(producer)) return;
   const Transaction ended = std::move(open_.extract(producer).mapped());
   // If this is the marker of a later transaction, it would commit records that were aborted.
-  if (has_passed_gap_ && marker->commit && !ended.is_at_source)
+  if (may_lack_markers() && marker->commit && !ended.is_at_source)
     objection_ = missed_marker_of(producer);
   for (const std::uint64_t key : ended.keys) {
     const auto own = latest_.extract({key, producer});

@@ -79,8 +79,13 @@ class TombstoneCheck {
     bool is_at_source = false;  // The source has one of its batches, and so keeps its marker.
   };
 
+  // Returns whether the source may have removed a marker before the batch that step 3 has reached.
+  bool may_lack_markers() const {
+    return stage_ == Stage::kExplaining && (has_passed_gap_ || unconfirmed_epoch_);
+  }
   base::Offset& position();
   void take_batch(const record::BatchView& batch, std::int64_t& budget_bytes);
+  void take_epoch(const record::BatchView& batch);
   void take_record(std::uint64_t key, std::int64_t producer, Latest latest);
   void take_marker(const record::BatchView& batch);
   void take_first_gap(base::Offset start, base::Offset end);
@@ -104,6 +109,9 @@ class TombstoneCheck {
   bool is_extending_ = false;
 
   bool has_passed_gap_ = false;  // Step 3 has.
+  // The source has shown neither the mirror's last batch, which has this epoch, nor a later one of
+  // the epoch. It may have lost that batch, and removed a marker that took its offset.
+  std::optional<base::LeaderEpoch> unconfirmed_epoch_;
   base::Offset source_start_{0};
   base::Offset source_next_;
   base::Offset next_;  // The records below it have been replayed.

@@ -13,7 +13,8 @@ namespace {
 
 // Each character of a log is one offset. A small letter is a value of that key, a capital one is
 // its tombstone, and a dot is a gap. The key t is written in transactions, which + and - end.
-base::Bytes drawn_batches(std::string_view log, std::int64_t from, int count) {
+base::Bytes drawn_batches(std::string_view log, std::int64_t from, int count,
+                          base::LeaderEpoch leader_epoch = base::LeaderEpoch(-1)) {
   base::Bytes bytes;
   for (; from < std::ssize(log) && count > 0; ++from) {
     const char sign = log[static_cast<std::size_t>(from)];
@@ -22,16 +23,17 @@ base::Bytes drawn_batches(std::string_view log, std::int64_t from, int count) {
     const base::ProducerId producer(7);
     const base::ProducerEpoch epoch(0);
     record::BatchBuilder builder({.base_offset = base::Offset(from),
+                                  .leader_epoch = leader_epoch,
                                   .transactional = key == "t",
                                   .producer_id = producer,
                                   .producer_epoch = epoch,
                                   .base_sequence = 0});
     const base::BytesView view = base::as_bytes(key);
     builder.add(0, view, sign == key[0] ? std::optional(view) : std::nullopt);
-    const base::Bytes batch = sign < 'A'
-                                  ? record::build_end_txn_marker({.commit = sign == '+'}, producer,
-                                                                 epoch, 0, base::Offset(from))
-                                  : builder.build();
+    const base::Bytes batch =
+        sign < 'A' ? record::build_end_txn_marker({.commit = sign == '+'}, producer, epoch, 0,
+                                                  base::Offset(from), leader_epoch)
+                   : builder.build();
     bytes.insert(bytes.end(), batch.begin(), batch.end());
     --count;
   }
@@ -97,6 +99,21 @@ TEST(MissedTombstones, LeaveNoTransactionToALaterMarker) {
               drawn_batches(copied, 2, 100))
         << source;
     EXPECT_FALSE(check.tail().with_markers(drawn_batches(source, 4, 100), base::Offset(4)));
+  }
+}
+
+// Goal: after an election, the source may have aborted the mirror's open transaction at an offset
+// that the mirror has, and removed that marker. The next commit must not end that transaction.
+TEST(MissedTombstones, MayHideBelowTheEndAfterAnElection) {
+  for (const int source_epoch : {1, 2}) {
+    TombstoneCheck check(base::Offset(0), base::Offset(2));
+    while (const auto read = check.next_read()) {
+      const std::string_view log = read->is_source ? "..t+" : "tt";
+      const base::LeaderEpoch epoch(read->is_source ? source_epoch : 1);
+      ASSERT_TRUE(check.take(drawn_batches(log, read->from.value(), 100, epoch),
+                             base::Offset(std::ssize(log))));
+    }
+    EXPECT_EQ(check.objection().contains("producer 7"), source_epoch == 2);
   }
 }
 
