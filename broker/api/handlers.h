@@ -92,7 +92,7 @@
   X(moldau_share_receive, MoldauShareReceive, 0, 0)         \
   X(moldau_share_acknowledge, MoldauShareAcknowledge, 0, 0) \
   X(moldau_share_describe, MoldauShareDescribe, 0, 0)       \
-  X(moldau_share_subscribe, MoldauShareSubscribe, 0, 0)
+  X(moldau_share_subscribe, MoldauShareSubscribe, 0, 1)
 // clang-format on
 
 #define MOLDAU_DECLARE(function, Message, version_min, version_max)      \

@@ -40,11 +40,17 @@ GroupCoordinators::~GroupCoordinators() = default;
 
 void GroupCoordinators::on_change(const meta::ImagePtr& before, const meta::ImagePtr& after,
                                   const meta::Delta& delta) {
+  bool has_new_partitions = false;
   for (const auto& [id, topic] : delta.topics) {
+    const std::size_t count_before = topic.before ? topic.before->partitions.size() : 0;
+    if (topic.after && topic.after->partitions.size() > count_before) has_new_partitions = true;
     if (topic.after != nullptr || topic.before == nullptr) continue;
     for (const auto& shard : *shards_->all()) {
       if (shard != nullptr) shard->topic_deleted(topic.before->name, id);
     }
+  }
+  for (const auto& shard : *shards_->all()) {
+    if (shard != nullptr && has_new_partitions) shard->partitions_created();
   }
   shards_->on_change(before, after, delta);
 }

@@ -20,6 +20,7 @@ std::vector<share_state::Request> requests_of_order(const group::Order& order) {
   };
   for (const auto& [at, start] : order.work.to_initialize) {
     share_state::State state{.state_epoch = order.work.state_epoch};
+    state.is_followed = order.work.is_followed;
     if (start >= 0) state.start = base::Offset(start);
     requests.push_back({.operation = share_state::Operation::kInitialize,
                         .key = key_of(at),

@@ -94,7 +94,18 @@ void GroupShard::topic_deleted(std::string topic, base::Uuid topic_id) {
     }
     if (self->state() != State::kServing) return;
     group::Output out;
+    self->core()->see_topics(group_topics(self->node_.image()));
     self->core()->on_topic_deleted(topic, topic_id, self->node_.clock.wall_ms(), out);
+    self->take(std::move(out));
+  });
+}
+
+void GroupShard::partitions_created() {
+  executor_.post([self = self()] {
+    if (self->state() != State::kServing) return;  // It looks at the topics when it has loaded.
+    group::Output out;
+    self->core()->see_topics(group_topics(self->node_.image()));
+    self->core()->on_partitions_created(self->executor_.now(), self->node_.clock.wall_ms(), out);
     self->take(std::move(out));
   });
 }
@@ -119,6 +130,7 @@ std::unique_ptr<group::GroupCoordinator> GroupShard::make_core() {
 
 void GroupShard::begin(group::Output& out) {
   const base::WallMs wall_ms = node_.clock.wall_ms();
+  core()->see_topics(group_topics(node_.image()));
   core()->finish_replay(executor_.now(), wall_ms, out);
   budget_.emplace(*core(), coordinator_bytes_max(node_));
   for (const auto& [topic, id] : std::exchange(deleted_while_loading_, {})) {

@@ -1,5 +1,5 @@
-// Serves one partition of __consumer_offsets (see shard.h). Any thread may call ask() and
-// topic_deleted().
+// Serves one partition of __consumer_offsets (see shard.h). Any thread may call ask(),
+// topic_deleted() and partitions_created().
 //
 // If the log cannot be written, as on a full disk, the shard reloads and refuses writes for a
 // growing time. It still serves reads.
@@ -45,6 +45,7 @@ class GroupShard final : public Shard<GroupKind> {
 
   void ask(GroupCaller caller, GroupRequest request, GroupDone done);
   void topic_deleted(std::string topic, base::Uuid topic_id);
+  void partitions_created();
 
   // Any thread may call this.
   void add_to(GroupCoordinators::Totals& totals) const;

@@ -15,6 +15,7 @@ class ImageTopics final : public group::Topics {
   std::uint64_t version() const override {
     return static_cast<std::uint64_t>(image_->offset().value() + 2);
   }
+  std::int16_t level() const override { return image_->level(); }
   std::optional<group::TopicShape> find(std::string_view name) const override {
     const meta::Topic* topic = image_->topic(name);
     if (topic == nullptr) return std::nullopt;

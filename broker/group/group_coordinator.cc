@@ -308,6 +308,11 @@ void GroupCoordinator::on_topic_deleted(std::string_view topic, const base::Uuid
   share_states_.on_topic_deleted(topic_id, turn);
 }
 
+void GroupCoordinator::on_partitions_created(base::Instant now, base::WallMs wall_ms, Output& out) {
+  Turn turn = turn_of(now, wall_ms, out);
+  share_states_.resume(turn);
+}
+
 void GroupCoordinator::on_order_done(const OrderResult& result, base::Instant now,
                                      base::WallMs wall_ms, Output& out) {
   Turn turn = turn_of(now, wall_ms, out);

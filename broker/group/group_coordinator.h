@@ -122,6 +122,8 @@ class GroupCoordinator {
   // The topic is gone for good: its offsets go too.
   void on_topic_deleted(std::string_view topic, const base::Uuid& topic_id, base::WallMs wall_ms,
                         Output& out);
+  // The topics of the last see_topics() may have new partitions, which share groups then take up.
+  void on_partitions_created(base::Instant now, base::WallMs wall_ms, Output& out);
   // The shard ends: leadership moved (NOT_LEADER_OR_FOLLOWER) or an append failed with `error`.
   // Answers every waiting request with the coordinator's error for it; the owner then drops the
   // shard.

@@ -49,6 +49,9 @@ inline constexpr std::size_t kShareMemberIdLengthMax = 36;
 inline constexpr std::size_t kSharePartitionsMax = 100'000;
 // The state of each partition repeats the group ID, so a long ID lowers that limit.
 inline constexpr std::size_t kShareKeyBytesMax = 32 << 20;
+// A share group remembers deleted topics up to this size, which is about 1,000 of them. If it has
+// had to forget one, a new topic of that name starts at share.auto.offset.reset.
+inline constexpr std::size_t kDeletedShareTopicsBytesMax = 128 << 10;
 // The requests of one share group that wait for the share coordinator. Further ones get
 // COORDINATOR_LOAD_IN_PROGRESS.
 inline constexpr std::size_t kWaitingShareRequestsMax = 1'000;

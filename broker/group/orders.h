@@ -28,6 +28,7 @@ struct ShareStateWork {
   std::int32_t state_epoch = 0;
   bool keeps_existing = true;  // Only partitions without a state are initialized.
   Partitions to_delete;
+  bool is_followed = false;  // See share_state::State.
 
   bool is_empty() const { return to_initialize.empty() && to_delete.empty(); }
 };

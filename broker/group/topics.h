@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/level.h"
 #include "common/base/uuid.h"
 
 namespace broker::group {
@@ -34,6 +35,8 @@ class Topics {
 
   // Rises with every change of the cluster; equal versions are equal topics.
   virtual std::uint64_t version() const = 0;
+  // The cluster's feature version decides which fields a group may store about its topics.
+  virtual std::int16_t level() const { return base::kLossLevel; }
   virtual std::optional<TopicShape> find(std::string_view name) const = 0;
   // The name a topic id has now.
   virtual std::optional<std::string> name_of(const base::Uuid& id) const = 0;

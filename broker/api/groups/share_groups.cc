@@ -1,5 +1,5 @@
 // ShareGroupHeartbeat 1, ShareGroupDescribe 1, AlterShareGroupOffsets 0, DeleteShareGroupOffsets 0
-// (KIP-932) and MoldauShareSubscribe 0. These handlers resolve topic names and configs, and hand
+// (KIP-932) and MoldauShareSubscribe 0-1. These handlers resolve topic names and configs, and hand
 // the rest to the group's coordinator.
 #include <algorithm>
 #include <chrono>
@@ -10,6 +10,7 @@
 #include "broker/api/admin/config_entries.h"
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
+#include "common/base/level.h"
 #include "common/base/timer_wheel.h"
 #include "common/config/share_group_config.h"
 #include "common/meta/features.h"
@@ -139,6 +140,7 @@ void alter_share_group_offsets(Context& context, const wire::AlterShareGroupOffs
   if (refusal.code != ErrorCode::kNone) return reply(with_share_error<ShareResponse>(refusal));
   ShareResponse response;
   group::ResetShareOffsets reset{.group_id = request.group_id};
+  reset.is_followed = request.moldau_is_followed && image->level() >= base::kLossLevel;
   for (const auto& asked : request.topics) {
     const meta::Topic* topic = image->topic(asked.topic_name);
     auto& result = response.responses.emplace_back();
@@ -219,6 +221,12 @@ void moldau_share_subscribe(Context& context, const wire::MoldauShareSubscribeRe
   if (topic == nullptr) {
     return reply(with_share_error<ShareResponse>({.code = ErrorCode::kUnknownTopicOrPartition}));
   }
+  if (request.reads_existing && image->level() < base::kLossLevel) {
+    return reply(with_share_error<ShareResponse>(
+        {ErrorCode::kUnsupportedVersion,
+         "Asking for the existing records needs feature version 11. Until the upgrade is "
+         "finalized, set the group's config share.auto.offset.reset=earliest."}));
+  }
   // The coordinator always answers, and its callback keeps the timer alive until then.
   const auto pending = std::make_shared<PendingSubscription>(std::move(reply));
   pending->timeout.on_fire([waiting = pending.get()] {
@@ -234,7 +242,9 @@ void moldau_share_subscribe(Context& context, const wire::MoldauShareSubscribeRe
       .partition_count = static_cast<std::int32_t>(topic->partitions.size())};
   context.node.groups->ask(
       request.group_id, nameless_caller(context),
-      group::SubscribeShareGroup{.group_id = request.group_id, .topic_id = topic->id},
+      group::SubscribeShareGroup{.group_id = request.group_id,
+                                 .topic_id = topic->id,
+                                 .reads_existing = request.reads_existing},
       [pending, success](GroupAnswer answer) {
         const group::ShareStateChanged changed = share_change_in(std::move(answer));
         const wire::Error error = changed.error.code != ErrorCode::kNone

@@ -1,9 +1,11 @@
 #include "broker/group/share/share_group.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/group/share/share_codec.h"
 #include "common/base/check.h"
+#include "common/base/level.h"
 
 namespace broker::group {
 namespace {
@@ -113,19 +115,28 @@ void ShareGroup::apply_current(const std::string& member_id, const ShareRecord::
 }
 
 // Kafka may list a partition or a topic in more than one list. The state that exists wins.
+// Without FirstAddedPartition, all partitions count as added once the group has read the name.
 void ShareGroup::apply_state(const ShareRecord::StateMetadata& value) {
   shared_topics.clear();
   if (!value) return;
+  std::set<std::string_view> read_names;
   for (const auto& topic : value->initialized_topics) {
     SharedTopic& shared = shared_topics[topic.topic_id];
     shared.name = topic.topic_name;
     shared.initialized.insert(topic.partitions.begin(), topic.partitions.end());
+    shared.first_added = std::max(topic.first_added_partition, 0);
+    read_names.insert(topic.topic_name);
   }
   for (const auto& topic : value->initializing_topics) {
     SharedTopic& shared = shared_topics[topic.topic_id];
     shared.name = topic.topic_name;
     for (const std::int32_t index : topic.partitions) {
       if (!shared.initialized.contains(index)) shared.initializing.insert(index);
+    }
+    if (topic.first_added_partition >= 0) {
+      shared.first_added = topic.first_added_partition;
+    } else if (!read_names.contains(topic.topic_name) && !shared.initializing.empty()) {
+      shared.first_added = std::clamp(*shared.initializing.rbegin(), 0, INT32_MAX - 1) + 1;
     }
   }
   for (const auto& topic : value->deleting_topics) {
@@ -196,17 +207,18 @@ ShareRecord::MemberMetadata member_metadata_of(const ShareMember& member) {
       .subscribed_topic_names = {member.topics.begin(), member.topics.end()}};
 }
 
-ShareRecord::StateMetadata state_metadata_of(const SharedTopics& topics) {
+ShareRecord::StateMetadata state_metadata_of(const SharedTopics& topics, std::int16_t level) {
   wire::ShareGroupStatePartitionMetadataValue value;
   for (const auto& [topic_id, topic] : topics) {
     const auto add = [&](auto& list, const std::set<std::int32_t>& partitions) {
-      if (partitions.empty()) return;
       list.push_back({.topic_id = topic_id,
                       .topic_name = topic.name,
-                      .partitions = {partitions.begin(), partitions.end()}});
+                      .partitions = {partitions.begin(), partitions.end()},
+                      .first_added_partition = level >= base::kLossLevel ? topic.first_added : -1});
     };
-    add(value.initializing_topics, topic.initializing);
-    add(value.initialized_topics, topic.initialized);
+    if (!topic.initializing.empty()) add(value.initializing_topics, topic.initializing);
+    if (!topic.initialized.empty() || topic.is_gone())
+      add(value.initialized_topics, topic.initialized);
     if (topic.is_deleting) {
       value.deleting_topics.push_back({.topic_id = topic_id, .topic_name = topic.name});
     }

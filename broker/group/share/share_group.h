@@ -113,7 +113,7 @@ class ShareGroup final : public EpochGroup<ShareMember, Partitions> {
 };
 
 ShareRecord::MemberMetadata member_metadata_of(const ShareMember& member);
-ShareRecord::StateMetadata state_metadata_of(const SharedTopics& topics);
+ShareRecord::StateMetadata state_metadata_of(const SharedTopics& topics, std::int16_t level);
 
 // Returns the partitions in the form of the wire, where `Topic` has a topic ID and its partitions.
 template <class Topic>

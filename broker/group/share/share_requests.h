@@ -54,11 +54,13 @@ struct SharePartitionsListed {
 struct SubscribeShareGroup {
   std::string group_id;
   base::Uuid topic_id;
+  bool reads_existing = false;  // Those partitions start at the beginning, whatever the config is.
 };
 // Creates the group if necessary, and restarts the partitions at these offsets.
 struct ResetShareOffsets {
   std::string group_id;
   std::map<PartitionId, std::int64_t> start_offsets;
+  bool is_followed = false;  // A cluster link has copied the offsets.
 };
 struct DeleteShareOffsets {
   std::string group_id;

@@ -52,15 +52,16 @@ ShareStateWork plan_state_change(const StateChange& change, const Topics& topics
   if (const auto* subscribe = std::get_if<SubscribeShareGroup>(&change)) {
     const TopicShape topic = *find_by_id(topics, subscribe->topic_id);
     add_topic(shared, topic);
-    const std::set<std::int32_t>& known = shared[topic.id].initialized;
-    for (std::int32_t i = 0; i < topic.partitions; ++i) {
-      work.to_initialize[{topic.id, i}] = known.contains(i) ? kRestoredStartOffset : kNoStartOffset;
-    }
+    SharedTopic& known = shared.at(topic.id);
+    if (subscribe->reads_existing) known.first_added = 0;
+    for (std::int32_t i = 0; i < topic.partitions; ++i)
+      work.to_initialize[{topic.id, i}] = known.start_of(i);
   } else if (const auto* reset = std::get_if<ResetShareOffsets>(&change)) {
     work.keeps_existing = false;
+    work.is_followed = reset->is_followed;
     work.to_initialize = reset->start_offsets;
     for (const auto& [at, start_] : reset->start_offsets) {
-      add_partition(shared, *topics.name_of(at.topic_id), at);
+      add_partition(shared, *find_by_id(topics, at.topic_id), at.partition);
     }
   } else if (const auto* deletion = std::get_if<DeleteShareOffsets>(&change)) {
     for (const base::Uuid& topic_id : deletion->topic_ids) {
@@ -77,9 +78,11 @@ ShareStateWork plan_state_change(const StateChange& change, const Topics& topics
   return work;
 }
 
-void store_shared_topics(ShareGroup& group, const SharedTopics& next,
+void store_shared_topics(ShareGroup& group, SharedTopics& next, const Turn& turn,
                          std::vector<Record>& records) {
-  if (next != group.shared_topics) group.change("", state_metadata_of(next), records);
+  trim_gone(next);
+  if (next == group.shared_topics) return;
+  group.change("", state_metadata_of(next, turn.topics->level()), records);
 }
 
 }  // namespace
@@ -174,12 +177,11 @@ void ShareStateRules::start(const std::string& group_id, Request request, Turn& 
     group->change("", wire::ShareGroupMetadataValue{.epoch = group->epoch}, records);
   }
   Running running{.change = std::move(request.change), .tokens = {request.token}};
-  SharedTopics next = group->shared_topics;
-  drop_missing(next, topics);
+  SharedTopics next = current_topics(*group, topics);
   running.work = plan_state_change(*running.change, topics, next, running.refused);
   // A higher state epoch fences the leaders that still have the earlier state.
   if (!running.work.keeps_existing && !running.work.is_empty()) group->raise_epoch(records);
-  store_shared_topics(*group, next, records);
+  store_shared_topics(*group, next, turn, records);
   log_.append_in_parts(*group, std::move(records), turn);
   if (running.work.is_empty()) return finish(*group, running, {}, turn);
   send(*group, std::move(running), turn);
@@ -193,20 +195,29 @@ bool ShareStateRules::must_stay_empty(std::string_view group_id) const {
 
 // ---- work that no request waits for
 
+SharedTopics ShareStateRules::current_topics(const ShareGroup& group, const Topics& topics) const {
+  SharedTopics next = group.shared_topics;
+  drop_missing(next, topics);
+  SharedTopicsBudget budget(next, group.id, config_.batch_bytes_max);
+  for (const TopicShape& topic : find_grown(next, topics)) {
+    if (budget.reserve(topic)) add_growth(next, topic);
+  }
+  return next;
+}
+
 void ShareStateRules::on_heartbeat(ShareGroup& group, bool has_other_topics,
                                    std::vector<Record> records, Turn& turn) {
   const Topics& topics = *turn.topics;
   const bool has_news = has_other_topics || group.topics_version_seen != topics.version();
   if (has_news) {
     group.topics_version_seen = topics.version();
-    SharedTopics next = group.shared_topics;
-    drop_missing(next, topics);
+    SharedTopics next = current_topics(group, topics);
     SharedTopicsBudget budget(next, group.id, config_.batch_bytes_max);
     for (const std::string_view name : group.subscribed_topics()) {
       const auto topic = topics.find(name);
       if (topic && budget.reserve(*topic)) add_topic(next, *topic);
     }
-    store_shared_topics(group, next, records);
+    store_shared_topics(group, next, turn, records);
   }
   log_.append_in_parts(group, std::move(records), turn);
   // The share coordinator may have lost the state, as after an unclean election.
@@ -224,13 +235,12 @@ void ShareStateRules::on_deadline(ShareGroup& group, Turn& turn) {
 void ShareStateRules::start_background(ShareGroup& group, bool verifies, Turn& turn) {
   if (running_.contains(group.id)) return;
   if (verifies) group.state_verified_at = turn.now;
-  SharedTopics next = group.shared_topics;
-  drop_missing(next, *turn.topics);
+  SharedTopics next = current_topics(group, *turn.topics);
   Running running;
   for (const auto& [topic_id, topic] : next) {
     if (topic.is_deleting) order_deletion(next, topic_id, *turn.topics, running.work);
     for (const std::int32_t index : topic.initializing) {
-      running.work.to_initialize[{topic_id, index}] = kNoStartOffset;
+      running.work.to_initialize[{topic_id, index}] = topic.start_of(index);
     }
     if (!verifies || !group.is_subscribed_to(topic.name)) continue;
     for (const std::int32_t index : topic.initialized) {
@@ -238,13 +248,15 @@ void ShareStateRules::start_background(ShareGroup& group, bool verifies, Turn& t
     }
   }
   std::vector<Record> records;
-  store_shared_topics(group, next, records);
+  store_shared_topics(group, next, turn, records);
   log_.append_in_parts(group, std::move(records), turn);
   if (!running.work.is_empty()) send(group, std::move(running), turn);
 }
 
 void ShareStateRules::schedule_retry(const ShareGroup& group, Turn& turn) {
-  if (!has_unfinished_work(group.shared_topics)) return;
+  const bool has_grown =
+      turn.topics != nullptr && !find_grown(group.shared_topics, *turn.topics).empty();
+  if (!has_grown && !has_unfinished_work(group.shared_topics)) return;
   const base::Duration pause = group.state_failures == 0
                                    ? base::Duration{}
                                    : base::doubled(kShareStateRetryMin, group.state_failures - 1,
@@ -253,16 +265,19 @@ void ShareStateRules::schedule_retry(const ShareGroup& group, Turn& turn) {
 }
 
 void ShareStateRules::resume(Turn& turn) {
-  groups_.for_each<ShareGroup>([&](const ShareGroup& group) { schedule_retry(group, turn); });
+  groups_.for_each<ShareGroup>([&](const ShareGroup& group) {
+    if (!deadlines_.is_set({.kind = DeadlineKind::kShareState, .group_id = group.id}))
+      schedule_retry(group, turn);
+  });
 }
 
 void ShareStateRules::on_topic_deleted(const base::Uuid& topic_id, Turn& turn) {
   groups_.for_each<ShareGroup>([&](ShareGroup& group) {
     if (!group.shared_topics.contains(topic_id)) return;
     SharedTopics next = group.shared_topics;
-    next.erase(topic_id);
+    mark_gone(next, topic_id);
     std::vector<Record> records;
-    store_shared_topics(group, next, records);
+    store_shared_topics(group, next, turn, records);
     log_.append_in_parts(group, std::move(records), turn);
   });
 }
@@ -326,7 +341,7 @@ void ShareStateRules::finish(ShareGroup& group, Running& running, const OrderRes
       group.raise_epoch(records);
       group.pacer.on_epoch_raised(turn.now);
     }
-    store_shared_topics(group, next, records);
+    store_shared_topics(group, next, turn, records);
   }
   log_.append_in_parts(group, std::move(records), turn);
   // A subscribed topic whose deletion has ended is initialized at the next heartbeat.

@@ -57,6 +57,7 @@ class ShareStateRules {
   // Orders again what is unfinished.
   void on_deadline(ShareGroup& group, Turn& turn);
   void on_topic_deleted(const base::Uuid& topic_id, Turn& turn);
+  // Schedules what is unfinished, and the partitions that the groups' topics have gained.
   void resume(Turn& turn);
   // Fails the requests of the groups whose orders wait for an append up to `number`.
   void give_up_waiting(AppendNumber number, Turn& turn);
@@ -81,6 +82,8 @@ class ShareStateRules {
   void start(const std::string& group_id, Request request, Turn& turn);
   wire::Error check_change(const std::string& group_id, const Change& change,
                            const Topics& topics) const;
+  // Returns the group's topics with the cluster's deletions and new partitions.
+  SharedTopics current_topics(const ShareGroup& group, const Topics& topics) const;
   void start_background(ShareGroup& group, bool verifies, Turn& turn);
   void send(ShareGroup& group, Running running, Turn& turn);
   bool repeat_fenced_reset(ShareGroup& group, Running& running, const OrderResult& result,

@@ -61,9 +61,8 @@ TEST(ShareState, RestoresLostState) {
   EXPECT_EQ(bench.log.size(), records);
 }
 
-// Goal: a subscription without a member also restores lost state at the start of the log, while a
-// partition that is new to the group follows share.auto.offset.reset.
-TEST(ShareState, TellsLostPartitionsFromNewOnes) {
+// Goal: a subscription without a member starts lost and added partitions at the start of the log.
+TEST(ShareState, StartsLostAndAddedPartitionsAtTheBeginning) {
   ShareBench bench;
   const SubscribeShareGroup subscribe{"g", bench.at("t", 0).topic_id};
   bench.change(subscribe);
@@ -73,7 +72,7 @@ TEST(ShareState, TellsLostPartitionsFromNewOnes) {
   bench.change(subscribe);
   EXPECT_EQ(bench.states.at(bench.at("t", 0)).start, kNoStartOffset);
   EXPECT_EQ(bench.states.at(bench.at("t", 1)).start, 0);
-  EXPECT_EQ(bench.states.at(bench.at("t", 4)).start, kNoStartOffset);
+  EXPECT_EQ(bench.states.at(bench.at("t", 4)).start, 0);
 }
 
 // Goal: a reset needs an empty group, keeps it empty meanwhile, and always raises the state epoch,
@@ -190,7 +189,86 @@ TEST(ShareState, ForgetsADeletedTopic) {
   bench.take(std::move(out));
   bench.finish_order();
   bench.restart();
-  EXPECT_TRUE(bench.shares()->shared_topics.empty());
+  EXPECT_TRUE(bench.shares()->shared_topics.at(id).is_gone());
+}
+
+// Changes topic t as the cluster would, and lets the group react. Zero partitions delete it.
+void resize_queue(ShareBench& bench, std::int32_t partitions) {
+  const auto before = bench.topics->find("t");
+  bench.topics->set("t", partitions);
+  Output out;
+  if (partitions == 0) bench.shard->on_topic_deleted("t", before->id, bench.wall(), out);
+  bench.shard->on_partitions_created(bench.now, bench.wall(), out);
+  bench.take(std::move(out));
+  bench.pass(0s);
+}
+
+// Goal: a group without workers takes up added partitions and a recreated topic from their
+// beginning, also if the first attempt fails and the coordinator moves.
+TEST(ShareState, FollowsItsTopicWithoutWorkers) {
+  ShareBench bench;
+  bench.change(SubscribeShareGroup{"g", bench.at("t", 0).topic_id});
+  const auto start_of_last = [&](std::int32_t partitions) {
+    resize_queue(bench, partitions);
+    bench.finish_order(kShareOutage);
+    bench.restart();
+    bench.pass(0s);
+    bench.finish_order();
+    return bench.states.at(bench.at("t", partitions - 1)).start;
+  };
+  EXPECT_EQ(start_of_last(6), 0);
+  resize_queue(bench, 0);
+  bench.restart();
+  EXPECT_EQ(start_of_last(1), 0);
+  EXPECT_EQ(bench.shares()->shared_topics.size(), 1U);
+}
+
+// Goal: partitions that are added while an order is under way are not overlooked, and those that a
+// reset has left out still follow share.auto.offset.reset.
+TEST(ShareState, TellsAddedPartitionsFromUnreadOnes) {
+  ShareBench bench;
+  bench.send(ResetShareOffsets{"g", {{bench.at("t", 0), 7}}}, 0);
+  resize_queue(bench, 5);
+  bench.finish_order();
+  bench.pass(0s);
+  bench.finish_order();
+  EXPECT_EQ(bench.states.size(), 2U);
+  bench.join_and_settle("a");
+  EXPECT_EQ(bench.states.at(bench.at("t", 3)).start, kNoStartOffset);
+  EXPECT_EQ(bench.states.at(bench.at("t", 4)).start, 0);
+}
+
+// Goal: the wish for the existing records outlasts a failed initialization.
+TEST(ShareState, RemembersToReadExistingRecords) {
+  ShareBench bench;
+  bench.send(SubscribeShareGroup{"g", bench.at("t", 0).topic_id, /*reads_existing=*/true}, 0);
+  bench.finish_order(kShareOutage);
+  bench.restart();
+  bench.pass(0s);
+  bench.finish_order();
+  EXPECT_EQ(bench.states.at(bench.at("t", 2)).start, 0);
+}
+
+// Goal: the record of an earlier feature version still tells a first use from growth.
+TEST(ShareState, InfersAddedPartitionsFromAnOlderRecord) {
+  const SharedTopics topics{{{1, 1}, {.name = "new", .initializing = {0, 1}}},
+                            {{1, 2}, {.name = "grown", .initializing = {1}, .initialized = {0, 2}}},
+                            {{1, 3}, {.name = "again", .initializing = {0, 1}}},
+                            {{1, 4}, {.name = "again"}}};
+  ShareGroup group("g");
+  group.apply({"g", "", state_metadata_of(topics, base::kLossLevel - 1)});
+  EXPECT_EQ(group.shared_topics.at({1, 1}).start_of(1), kNoStartOffset);
+  EXPECT_EQ(group.shared_topics.at({1, 2}).start_of(1), 0);
+  EXPECT_EQ(group.shared_topics.at({1, 3}).start_of(1), 0);
+}
+
+// Goal: the names of deleted topics are bounded.
+TEST(ShareState, BoundsTheDeletedTopics) {
+  SharedTopics topics;
+  for (std::uint64_t i = 0; i < 5'000; ++i) topics[{1, i}].name = std::to_string(i);
+  trim_gone(topics);
+  EXPECT_GT(topics.size(), 1'000U);
+  EXPECT_LT(topics.size(), 2'000U);
 }
 
 }  // namespace

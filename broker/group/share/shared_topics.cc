@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/group/limits.h"
+#include "common/base/mutant.h"
 
 namespace broker::group {
 namespace {
@@ -15,16 +16,20 @@ std::size_t shared_topic_bytes(std::string_view name) { return 2 * (name.size() 
 
 }  // namespace
 
-void add_partition(SharedTopics& shared, const std::string& name, const PartitionId& at) {
-  SharedTopic& topic = shared[at.topic_id];
-  if (topic.is_deleting || topic.initialized.contains(at.partition)) return;
-  topic.name = name;
-  topic.initializing.insert(at.partition);
+std::int64_t SharedTopic::start_of(std::int32_t index) const {
+  const bool is_added = index >= first_added && !MUTANT("share-group-skips-added-partitions");
+  return is_added || initialized.contains(index) ? kRestoredStartOffset : kNoStartOffset;
+}
+
+void add_partition(SharedTopics& shared, const TopicShape& topic, std::int32_t index) {
+  const auto [place, is_new] = shared.try_emplace(topic.id);
+  SharedTopic& known = place->second;
+  if (is_new) known = {.name = topic.name, .first_added = topic.partitions};
+  if (!known.is_deleting && !known.has(index)) known.initializing.insert(index);
 }
 
 void add_topic(SharedTopics& shared, const TopicShape& topic) {
-  for (std::int32_t i = 0; i < topic.partitions; ++i)
-    add_partition(shared, topic.name, {topic.id, i});
+  for (std::int32_t i = 0; i < topic.partitions; ++i) add_partition(shared, topic, i);
 }
 
 void order_deletion(SharedTopics& shared, const base::Uuid& topic_id, const Topics& topics,
@@ -36,15 +41,59 @@ void order_deletion(SharedTopics& shared, const base::Uuid& topic_id, const Topi
     work.to_delete.insert({topic_id, i});
 }
 
-void drop_missing(SharedTopics& shared, const Topics& topics) {
-  for (auto it = shared.begin(); it != shared.end();) {
-    const auto shape = find_by_id(topics, it->first);
-    if (shape) {
-      std::erase_if(it->second.initializing,
-                    [&](std::int32_t index) { return index < 0 || index >= shape->partitions; });
-    }
-    it = shape ? std::next(it) : shared.erase(it);
+void mark_gone(SharedTopics& shared, const base::Uuid& topic_id) {
+  const auto found = shared.find(topic_id);
+  if (found->second.is_deleting || MUTANT("share-group-forgets-deleted-topics")) {
+    shared.erase(found);
+  } else {
+    found->second = {.name = found->second.name};
   }
+}
+
+void drop_missing(SharedTopics& shared, const Topics& topics) {
+  for (auto next = shared.begin(); next != shared.end();) {
+    auto& [topic_id, topic] = *next++;
+    if (const auto shape = find_by_id(topics, topic_id)) {
+      std::erase_if(topic.initializing,
+                    [&](std::int32_t index) { return index < 0 || index >= shape->partitions; });
+    } else {
+      mark_gone(shared, topic_id);
+    }
+  }
+}
+
+// A name stays until its new topic has a state, because `first_added` may not have been stored.
+void trim_gone(SharedTopics& shared) {
+  std::set<std::string> names;
+  for (const auto& [id_, topic] : shared) {
+    if (topic.is_deleting || !topic.initialized.empty()) names.insert(topic.name);
+  }
+  std::size_t bytes = 0;
+  std::erase_if(shared, [&](const auto& each) {
+    if (!each.second.is_gone()) return false;
+    if (!names.insert(each.second.name).second) return true;
+    bytes += shared_topic_bytes(each.second.name);
+    return bytes > kDeletedShareTopicsBytesMax;
+  });
+}
+
+std::vector<TopicShape> find_grown(const SharedTopics& shared, const Topics& topics) {
+  std::vector<TopicShape> grown;
+  for (const auto& [topic_id, known] : shared) {
+    const auto topic = known.is_deleting ? std::nullopt : topics.find(known.name);
+    if (!topic || topic->partitions == 0) continue;
+    const std::int32_t last = topic->partitions - 1;
+    const bool has_more = topic->id == topic_id ? last >= known.first_added && !known.has(last)
+                                                : !shared.contains(topic->id);
+    if (has_more) grown.push_back(*topic);
+  }
+  return grown;
+}
+
+void add_growth(SharedTopics& shared, const TopicShape& topic) {
+  const auto known = shared.try_emplace(topic.id, SharedTopic{.name = topic.name}).first;
+  for (std::int32_t i = known->second.first_added; i < topic.partitions; ++i)
+    add_partition(shared, topic, i);
 }
 
 bool apply_result(SharedTopics& shared, const ShareStateWork& work, const OrderResult& result) {

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/group/orders.h"
 #include "broker/group/topics.h"
@@ -15,26 +16,44 @@
 
 namespace broker::group {
 
-// A partition is in at most one of the sets, and a topic that is being deleted has none.
+// A partition is in at most one of the sets, and a topic that is being deleted has none. A topic
+// that the cluster has deleted stays without partitions, so that the group recognizes its name.
 struct SharedTopic {
   std::string name;
   std::set<std::int32_t> initializing;
   std::set<std::int32_t> initialized;
   bool is_deleting = false;
+  // The partitions from this one on are younger than the group's use of the topic's name. All their
+  // records are meant for the group, so share.auto.offset.reset does not apply to them.
+  std::int32_t first_added = 0;
 
+  bool has(std::int32_t index) const {
+    return initializing.contains(index) || initialized.contains(index);
+  }
+  bool is_gone() const { return !is_deleting && initializing.empty() && initialized.empty(); }
+  // Returns where a partition starts if the share coordinator has no state for it.
+  std::int64_t start_of(std::int32_t index) const;
   friend bool operator==(const SharedTopic&, const SharedTopic&) = default;
 };
 using SharedTopics = std::map<base::Uuid, SharedTopic>;
 
 // Marks the partition as initializing unless it is initialized or its topic is being deleted.
-void add_partition(SharedTopics& shared, const std::string& name, const PartitionId& at);
+void add_partition(SharedTopics& shared, const TopicShape& topic, std::int32_t index);
 void add_topic(SharedTopics& shared, const TopicShape& topic);
 // Marks the topic as being deleted, and adds its partitions to the order.
 void order_deletion(SharedTopics& shared, const base::Uuid& topic_id, const Topics& topics,
                     ShareStateWork& work);
-// Removes the topics and the uninitialized partitions that the cluster does not have. The share
-// coordinator drops the state of deleted topics by itself.
+// Keeps only the name of a topic that the cluster has deleted. The share coordinator drops its
+// state by itself.
+void mark_gone(SharedTopics& shared, const base::Uuid& topic_id);
+// Does that for all such topics, and removes uninitialized partitions that do not exist.
 void drop_missing(SharedTopics& shared, const Topics& topics);
+// Forgets the deleted topics that have been replaced, and those beyond the limit.
+void trim_gone(SharedTopics& shared);
+// Returns the topics that have grown, or have been created under the name of a deleted one.
+std::vector<TopicShape> find_grown(const SharedTopics& shared, const Topics& topics);
+// Marks the new partitions of such a topic as initializing.
+void add_growth(SharedTopics& shared, const TopicShape& topic);
 // Records what the share coordinator has done. Returns whether more partitions are initialized.
 bool apply_result(SharedTopics& shared, const ShareStateWork& work, const OrderResult& result);
 
