@@ -22,6 +22,7 @@ namespace {
 class ShareNode : public NodeTest {
  protected:
   static constexpr std::int8_t kTopicResource = 2;
+  static constexpr std::int8_t kBrokerResource = 4;
   static constexpr std::int8_t kGroupResource = 32;
   using Operation = share_state::Operation;
   using Letter = std::map<std::string, std::string, std::less<>>;
@@ -57,12 +58,12 @@ class ShareNode : public NodeTest {
   }
 
   void configure(std::int8_t resource, const std::string& name, const std::string& key,
-                 const std::string& value) {
+                 const std::string& value, wire::ErrorCode expected = wire::ErrorCode::kNone) {
     wire::IncrementalAlterConfigsRequest request;
     request.resources.push_back({.resource_type = resource, .resource_name = name});
     request.resources[0].configs.push_back({.name = key, .value = value});
     const auto response = call<wire::IncrementalAlterConfigsResponse>(request, 1);
-    ASSERT_EQ(response.responses.at(0).error_code, wire::ErrorCode::kNone) << key;
+    ASSERT_EQ(response.responses.at(0).error_code, expected) << key;
   }
   void produce(const std::vector<std::string>& values) {
     record::BatchBuilder builder({.codec = record::Codec::kGzip});
@@ -132,10 +133,14 @@ TEST_F(ShareNode, DeadLettersWaitForATopicThatAcceptsThem) {
   const std::vector<DeadLetterOrder::Range> one = {{base::Offset(1), base::Offset(1), 5}};
   EXPECT_EQ(give_up(one).end, base::Offset(2));
   create_topic("dlq.closed", 1);
-  for (const auto& [topic, remedy] :
-       std::map<std::string, std::string>{{"t", "errors.deadletterqueue.topic.name.prefix"},
-                                          {"dlq.closed", "errors.deadletterqueue.group.enable"}}) {
-    configure(kGroupResource, "g", "errors.deadletterqueue.topic.name", topic);
+  configure(kGroupResource, "g", "errors.deadletterqueue.topic.name", "t",
+            wire::ErrorCode::kInvalidConfig);
+  configure(kGroupResource, "g", "errors.deadletterqueue.topic.name", "dlq.closed");
+  for (const auto& [prefix, remedy] :
+       {std::pair("dead.", "errors.deadletterqueue.topic.name.prefix"),
+        std::pair("dlq.", "errors.deadletterqueue.group.enable")}) {
+    configure(kBrokerResource, "", "errors.deadletterqueue.topic.name.prefix", prefix);
+    configure(kGroupResource, "g", "share.delivery.count.limit", "3");
     const DeadLetterResult result = give_up(one);
     EXPECT_EQ(result.end, base::Offset(1));
     EXPECT_TRUE(result.error.message.contains(remedy)) << result.error.message;
@@ -161,8 +166,11 @@ TEST_F(ShareNode, DeadLettersHaveTheOriginalsThatExistAndFit) {
   configure(kTopicResource, "dlq.t", "max.message.bytes", "1000");
   configure(kGroupResource, "g", "errors.deadletterqueue.topic.name", "dlq.t");
   configure(kGroupResource, "g", "errors.deadletterqueue.copy.record.enable", "true");
-  produce({"a", "b", std::string(2000, 'c'), "d"});
-  produce({"e", "f", "g"});
+  std::string noise;
+  for (base::Random random(1); noise.size() < 2000;)
+    noise += base::Uuid::random(random).to_string();
+  produce({"a", "b", noise, "d"});
+  produce({std::string(2000, 'e'), "f", "g"});
   const DeadLetterResult result =
       give_up({{base::Offset(1), base::Offset(4)}, {base::Offset(6), base::Offset(7)}});
   EXPECT_EQ(result.error, wire::Error());
@@ -173,7 +181,7 @@ TEST_F(ShareNode, DeadLettersHaveTheOriginalsThatExistAndFit) {
     EXPECT_EQ(letter.find(record::dead_letter::kCopied)->second == "false",
               letter.at("value") == "none");
   }
-  EXPECT_EQ(seen, "1b 2none 3d 4e 6g 7none ");
+  EXPECT_EQ(seen, "1b 2none 3d 4" + std::string(2000, 'e') + " 6g 7none ");
 }
 
 // Goal: a deletion that is being repeated ends with its caller. Method: the coordinator's disk

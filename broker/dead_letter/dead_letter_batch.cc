@@ -1,11 +1,12 @@
 #include "broker/dead_letter/dead_letter_batch.h"
 
 #include <algorithm>
-#include <array>
+#include <deque>
 #include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/partition/log_reader.h"
 #include "broker/partition/partition.h"
@@ -19,10 +20,24 @@ namespace {
 constexpr std::size_t kDeadLetterBatchBytes = 1 << 20;
 // These are upper bounds for the lengths and deltas in a record, and in one of its headers.
 constexpr std::size_t kRecordFramingBytes = 32;
-constexpr std::size_t kHeaderFramingBytes = 4;
+constexpr std::size_t kHeaderFramingBytes = 10;
+// A header needs far more memory than its encoding, so a record with more of them gets no copy.
+constexpr std::int32_t kCopiedHeadersMax = 100'000;
+// A longer path loses its oldest topics, so that a dead letter without a copy stays small.
+constexpr std::size_t kDeadLetterPathBytesMax = 16 << 10;
 
-std::string_view message_of(DeadLetterCause cause) {
-  switch (cause) {
+namespace letter_names = record::dead_letter;
+using Need = DeadLetterBatch::Need;
+
+struct Original {
+  const record::RecordView* record = nullptr;  // It is null if the record is gone or unreadable.
+  record::Codec codec = record::Codec::kNone;
+  bool is_aborted = false;
+};
+
+std::string_view message_of(const DeadLetterOrder::Range& range) {
+  if (!range.reason.empty()) return range.reason;
+  switch (range.cause) {
     case DeadLetterCause::kRejected:
       return "A consumer rejected the record.";
     case DeadLetterCause::kDeliveryLimit:
@@ -30,6 +45,71 @@ std::string_view message_of(DeadLetterCause cause) {
   }
   return {};
 }
+
+// Returns the dead-letter topics that a record of `topic` has been in, or nothing if it is no dead
+// letter.
+std::string dead_letter_path(const record::RecordView& record, const std::string& topic) {
+  std::string path;
+  for (const auto& [name, value] : record.headers) {
+    if (name == letter_names::kPath && value) {
+      const auto latest = value->last(std::min(value->size(), kDeadLetterPathBytesMax));
+      return std::string(base::as_text(latest)) + "," + topic;
+    }
+    if (name == letter_names::kGroup) path = topic;
+  }
+  return path;
+}
+
+bool is_aborted_batch(const record::BatchView& batch, const std::vector<AbortedTxn>& aborted) {
+  return batch.is_transactional() && std::ranges::any_of(aborted, [&](const AbortedTxn& each) {
+           return each.producer_id == batch.producer_id() &&
+                  each.first_offset <= batch.base_offset() &&
+                  batch.base_offset() <= each.last_offset;
+         });
+}
+
+// Returns the smaller of the batch and its compressed form.
+base::Bytes shrunk_batch(base::Bytes plain, record::Codec codec) {
+  const auto batch = record::BatchReader(plain).next();
+  if (!batch || codec == record::Codec::kNone) return plain;
+  base::Bytes compressed = record::with_records(*batch, batch->records(), codec);
+  return compressed.size() < plain.size() ? std::move(compressed) : std::move(plain);
+}
+
+// One dead letter. It views the original.
+class Letter {
+ public:
+  void add_header(std::string_view name, std::string_view value) {
+    headers_.push_back({name, base::as_bytes(texts_.emplace_back(value))});
+  }
+  void copy(const record::RecordView& original) {
+    key_ = original.key;
+    value_ = original.value;
+    for (record::HeaderView header : original.headers) {
+      if (header.key.starts_with(letter_names::kReservedPrefix))
+        header.key = texts_.emplace_back(letter_names::kOriginalPrefix).append(header.key);
+      headers_.push_back(header);
+    }
+  }
+  std::size_t size_max() const {
+    const auto size_of = [](std::optional<base::BytesView> bytes) {
+      return bytes ? bytes->size() : 0;
+    };
+    std::size_t size = kRecordFramingBytes + size_of(key_) + size_of(value_);
+    for (const auto& [name, value] : headers_)
+      size += kHeaderFramingBytes + name.size() + size_of(value);
+    return size;
+  }
+  void add_to(record::BatchBuilder& builder, base::WallMs now) const {
+    builder.add(now, key_, value_, headers_);
+  }
+
+ private:
+  std::optional<base::BytesView> key_;
+  std::optional<base::BytesView> value_;
+  std::vector<record::HeaderView> headers_;
+  std::deque<std::string> texts_;
+};
 
 // Steps through the offsets of an order, and adds a dead letter for each until the batch is full.
 class DeadLetterBuilder {
@@ -46,27 +126,36 @@ class DeadLetterBuilder {
   bool is_done() const { return is_full_ || ranges_.empty(); }
   base::Offset next() const { return next_; }
 
-  // Adds the dead letters below `end` without key and value.
+  // Adds the dead letters below `end` without a copy.
   void add_bare_until(base::Offset end) {
-    while (!is_done() && next_ < end) add(nullptr);
+    while (!is_done() && next_ < end) add({});
   }
-  void add_from(const record::BatchView& batch) {
-    if (!batch.is_control()) {
-      // A batch that cannot be decoded may be just what the consumers failed on.
-      (void)for_each_record(batch, [&](const record::RecordView& original) {
-        if (original.offset_delta < 0 || original.offset_delta > batch.last_offset_delta()) return;
-        const base::Offset offset = batch.base_offset() + original.offset_delta;
-        add_bare_until(offset);
-        if (!is_done() && next_ == offset) add(&original);
-      });
-    }
+  // `aborted` is null for a batch that is not below the last stable offset.
+  void add_from(const record::BatchView& batch, const std::vector<AbortedTxn>* aborted) {
+    if (batch.is_control()) return add_bare_until(batch.next_offset());
+    // A copy can outlive its original, and is then the only record of the transaction's outcome.
+    if (options_.copies && batch.is_transactional() && aborted == nullptr)
+      return stop_for(Need::kEndOfTransaction);
+    const bool is_aborted = aborted != nullptr && is_aborted_batch(batch, *aborted);
+    const record::Codec codec = batch.codec().value_or(record::Codec::kNone);
+    // A batch that cannot be decoded may be just what the consumers failed on.
+    (void)for_each_record(batch, [&](const record::RecordView& original) {
+      if (original.offset_delta < 0 || original.offset_delta > batch.last_offset_delta()) return;
+      const base::Offset offset = batch.base_offset() + original.offset_delta;
+      add_bare_until(offset);
+      if (!is_done() && next_ == offset) add({&original, codec, is_aborted});
+    });
     add_bare_until(batch.next_offset());
   }
-  void stop() { is_full_ = true; }
+  void stop_for(Need need) {
+    is_full_ = true;
+    if (result_.count > 0) return;
+    result_.need = need;
+    result_.end = next_;
+  }
   DeadLetterBatch finish() {
-    const std::int32_t count = builder_.count();
-    if (count == 0) return {.end = next_};
-    return {.bytes = builder_.build(), .count = count, .end = end_};
+    if (builder_.count() > 0) result_.bytes = shrunk_batch(builder_.build(), codec_);
+    return std::move(result_);
   }
 
  private:
@@ -75,75 +164,106 @@ class DeadLetterBuilder {
     next_ = ranges_.empty() ? offset : std::max(offset, ranges_.front().first);
   }
 
-  void add(const record::RecordView* original) {
-    namespace names = record::dead_letter;
-    const std::string offset = std::to_string(next_.value());
-    const std::string count = std::to_string(ranges_.front().delivery_count);
-    auto headers = std::to_array<record::HeaderView>({
-        {names::kTopic, base::as_bytes(order_.source->topic())},
-        {names::kPartition, base::as_bytes(partition_)},
-        {names::kOffset, base::as_bytes(offset)},
-        {names::kGroup, base::as_bytes(order_.group)},
-        {names::kDeliveryCount, base::as_bytes(count)},
-        {names::kMessage, base::as_bytes(message_of(ranges_.front().cause))},
-        {names::kTopicId, base::as_bytes(topic_id_)},
-        {names::kCopied, base::as_bytes("false")},
-    });
-    std::size_t size = builder_.uncompressed_size() + kRecordFramingBytes;
-    for (const auto& [name, value] : headers) {
-      size += kHeaderFramingBytes + name.size() + value.value_or(base::BytesView()).size();
-    }
-    if (original != nullptr) {
-      size += original->key.value_or(base::BytesView()).size() +
-              original->value.value_or(base::BytesView()).size();
-    }
-    const bool fits = size <= options_.bytes_max;
-    if (!fits && builder_.count() > 0) {
+  void add(const Original& original) {
+    std::string path;
+    if (original.record != nullptr && options_.may_be_dead_letters)
+      path = dead_letter_path(*original.record, order_.source->topic());
+    const bool copies = options_.copies && original.record != nullptr &&
+                        original.record->headers.size() <= kCopiedHeadersMax;
+    if (!path.empty() && ("," + path + ",").contains("," + options_.topic + ",")) {
+      ++result_.circling_count;
+    } else if (add_letter(copies ? original : Original{}, path)) {
+      ++result_.count;
+    } else {
       is_full_ = true;
       return;
     }
-    if (original != nullptr && fits) {
-      headers.back().value = base::as_bytes("true");
-      builder_.add(options_.now, original->key, original->value, headers);
-    } else {
-      builder_.add(options_.now, std::nullopt, std::nullopt, headers);
-    }
-    is_full_ = builder_.count() >= options_.count_max ||
+    is_full_ = !result_.bytes.empty() || result_.count >= options_.count_max ||
                builder_.uncompressed_size() >= kDeadLetterBatchBytes;
-    end_ = next_ + 1;
-    move_to(end_);
+    result_.end = next_ + 1;
+    move_to(result_.end);
+  }
+
+  // Returns false if the dead letter has to wait for the next batch.
+  bool add_letter(const Original& original, const std::string& path) {
+    const Letter letter = letter_for(original, path);
+    if (builder_.uncompressed_size() + letter.size_max() <= options_.bytes_max) {
+      letter.add_to(builder_, options_.now);
+      if (original.codec != record::Codec::kNone) codec_ = original.codec;
+      return true;
+    }
+    if (result_.count > 0) return false;
+    if (original.record == nullptr ||
+        !(compress_alone(letter, original.codec) || compress_alone(letter, record::Codec::kZstd))) {
+      letter_for({}, path).add_to(builder_, options_.now);
+    }
+    return true;
+  }
+
+  bool compress_alone(const Letter& letter, record::Codec codec) {
+    record::BatchBuilder alone({.codec = codec});
+    letter.add_to(alone, options_.now);
+    base::Bytes bytes = alone.build();
+    if (bytes.size() > options_.bytes_max) return false;
+    result_.bytes = std::move(bytes);
+    return true;
+  }
+
+  Letter letter_for(const Original& original, const std::string& path) const {
+    Letter letter;
+    letter.add_header(letter_names::kTopic, order_.source->topic());
+    letter.add_header(letter_names::kPartition, partition_);
+    letter.add_header(letter_names::kOffset, std::to_string(next_.value()));
+    letter.add_header(letter_names::kGroup, order_.group);
+    letter.add_header(letter_names::kDeliveryCount, std::to_string(ranges_.front().delivery_count));
+    letter.add_header(letter_names::kMessage, message_of(ranges_.front()));
+    letter.add_header(letter_names::kTopicId, topic_id_);
+    letter.add_header(letter_names::kCopied, original.record != nullptr ? "true" : "false");
+    if (!path.empty()) letter.add_header(letter_names::kPath, path);
+    if (original.record == nullptr) return letter;
+    letter.add_header(letter_names::kAborted, original.is_aborted ? "true" : "false");
+    letter.copy(*original.record);
+    return letter;
   }
 
   const DeadLetterOrder& order_;
-  const DeadLetterBatch::Options options_;
+  const DeadLetterBatch::Options& options_;
   const std::string partition_;
   const std::string topic_id_;
   std::span<const DeadLetterOrder::Range> ranges_;
   record::BatchBuilder builder_;
   base::Offset next_;
-  base::Offset end_;
+  record::Codec codec_ = record::Codec::kNone;
+  DeadLetterBatch result_;
   bool is_full_ = false;
 };
 
 // Reads once at the builder's next offset, and adds at least that one unless the batch is full.
-std::expected<void, std::string> add_originals(Partition& source,
-                                               const std::optional<io::FileSlice>& remote,
-                                               DeadLetterBuilder& builder) {
+std::expected<void, std::string> add_originals(
+    Partition& source, const std::optional<DeadLetterBatch::Originals>& remote,
+    DeadLetterBuilder& builder) {
   const base::Offset from = builder.next();
-  const ReadAnswer answer = source.read({.from = from,
-                                         .bytes_max = DeadLetterBatch::kOriginalsReadBytes,
-                                         .at_least_one_batch = true,
-                                         .may_block = true});
+  ReadRequest request{.from = from,
+                      .bytes_max = DeadLetterBatch::kOriginalsReadBytes,
+                      .at_least_one_batch = true,
+                      .read_committed = true,
+                      .may_block = true};
+  ReadAnswer answer = source.read(request);
+  if (answer.error == wire::ErrorCode::kNone && from >= answer.last_stable) {
+    request.read_committed = false;
+    answer = source.read(request);
+  }
   if (answer.error != wire::ErrorCode::kNone &&
       answer.error != wire::ErrorCode::kOffsetOutOfRange) {
     return std::unexpected(std::string(wire::name(answer.error)));
   }
   if (answer.remote && !remote) {
-    builder.stop();
+    builder.stop_for(request.read_committed ? Need::kBucket : Need::kEndOfTransaction);
     return {};
   }
-  if (answer.slice || (answer.remote && remote->length > 0)) {
-    const io::FileSlice& slice = answer.slice ? answer.slice->bytes : *remote;
+  if (answer.slice || (answer.remote && remote->bytes.length > 0)) {
+    const io::FileSlice& slice = answer.slice ? answer.slice->bytes : remote->bytes;
+    const std::vector<AbortedTxn>& aborted = answer.slice ? answer.aborted : remote->aborted;
     base::Bytes bytes(slice.length);
     const auto size = slice.file->read_at(bytes, slice.position);
     if (!size) return std::unexpected(size.error().what);
@@ -151,7 +271,7 @@ std::expected<void, std::string> add_originals(Partition& source,
     for (auto batch = batches.next(); batch && !builder.is_done(); batch = batches.next()) {
       if (batch->last_offset() < builder.next()) continue;
       if (!batch->crc_ok()) return std::unexpected("a batch is damaged");
-      builder.add_from(*batch);
+      builder.add_from(*batch, request.read_committed ? &aborted : nullptr);
     }
   } else if (answer.error == wire::ErrorCode::kNone && from < source.bounds().end &&
              from >= answer.high_watermark) {
@@ -166,7 +286,8 @@ std::expected<void, std::string> add_originals(Partition& source,
 std::expected<DeadLetterBatch, std::string> DeadLetterBatch::build(const DeadLetterOrder& order,
                                                                    const Options& options) {
   DeadLetterBuilder builder(order, options);
-  if (!options.copies) builder.add_bare_until(base::Offset(INT64_MAX));
+  if (!options.copies && !options.may_be_dead_letters)
+    builder.add_bare_until(base::Offset(INT64_MAX));
   for (auto remote = options.remote; !builder.is_done(); remote.reset()) {
     if (const auto added = add_originals(*order.source, remote, builder); !added) {
       return std::unexpected("offset " + std::to_string(builder.next().value()) + " of " +

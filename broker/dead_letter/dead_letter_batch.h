@@ -1,4 +1,4 @@
-// Builds the record batches of dead letters, with the keys and values of the originals if those are
+// Builds the record batches of dead letters, with copies of the originals if those are
 // wanted. That reads the source's log and blocks, so it must run away from the reactors.
 #pragma once
 
@@ -7,8 +7,10 @@
 #include <expected>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "broker/dead_letter/dead_letter_writer.h"
+#include "broker/partition/partition.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
@@ -19,25 +21,38 @@ namespace broker {
 struct DeadLetterBatch {
   static constexpr std::uint32_t kOriginalsReadBytes = 256 << 10;
 
+  // Batches below the last stable offset, and the aborted transactions that overlap them.
+  struct Originals {
+    io::FileSlice bytes;
+    std::vector<AbortedTxn> aborted;
+  };
   struct Options {
     base::Offset from;  // The order has a record at or after this offset.
     base::WallMs now = 0;
     bool copies = false;
-    std::size_t bytes_max = 0;   // A record that exceeds this alone loses its key and value.
+    // A record gets no copy if it exceeds this alone, even when it is compressed.
+    std::size_t bytes_max = 0;
     std::int32_t count_max = 0;  // This is at least 1.
     // These are the batches from the bucket that start with the first original, if it is there.
-    std::optional<io::FileSlice> remote;
+    std::optional<Originals> remote;
+    std::string topic;                 // The batch is for this topic.
+    bool may_be_dead_letters = false;  // The originals come from a dead-letter topic.
   };
-  // Builds a batch of at least one dead letter. An original that retention or compaction has
-  // removed, or that cannot be decoded, gets one without key and value. The error says why the log
-  // could not be read. A batch ends before an original that must come from the bucket. If that is
-  // the first one, the batch is empty and `end` is its offset.
+  // What the original at `end` needs before its dead letter can be built.
+  enum class Need : std::uint8_t { kNothing, kBucket, kEndOfTransaction };
+
+  // An original that retention or compaction has removed, or that cannot be decoded, gets a dead
+  // letter without a copy. The error says why the log could not be read. The batch is empty only if
+  // it has a need, or if all originals have been in the topic before.
   static std::expected<DeadLetterBatch, std::string> build(const DeadLetterOrder& order,
                                                            const Options& options);
 
   base::Bytes bytes;
   std::int32_t count = 0;
-  base::Offset end;  // This is one past the offset of the last original.
+  base::Offset end;  // The order's records below this offset are done once the batch is written.
+  Need need = Need::kNothing;
+  // So many originals are dead letters that have been in the topic before, and get no further one.
+  std::int32_t circling_count = 0;
 };
 
 }  // namespace broker

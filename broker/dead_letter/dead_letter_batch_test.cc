@@ -67,7 +67,7 @@ TEST_F(DeadLetterBatches, AskForRemoteOriginals) {
   set_copied(4);
   free_copied(leader());
   EXPECT_EQ(build(), " to 0");
-  options.remote = first.slice.value().bytes;
+  options.remote = {.bytes = first.slice.value().bytes};
   EXPECT_EQ(build(), "0145 to 6");
 }
 

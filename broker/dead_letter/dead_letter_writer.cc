@@ -7,7 +7,9 @@
 #include <optional>
 #include <utility>
 
+#include "broker/access/access_control.h"
 #include "broker/dead_letter/dead_letter_batch.h"
+#include "broker/dead_letter/dead_letter_principal.h"
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/membership/controller_client.h"
@@ -16,6 +18,7 @@
 #include "broker/replication/broker_peers.h"
 #include "broker/tier/read/tiered_reader.h"
 #include "common/base/check.h"
+#include "common/base/mutant.h"
 #include "common/config/share_group_config.h"
 #include "common/config/topic_config.h"
 #include "common/config/unthrottled.h"
@@ -31,6 +34,8 @@ using wire::ErrorCode;
 
 // Each step of an order may take this long: creating the topic, and committing one batch.
 constexpr std::chrono::milliseconds kDeadLetterStepTimeout{10'000};
+// An order looks so often whether a transaction has ended, and fails after one step's time.
+constexpr std::chrono::milliseconds kDeadLetterTransactionPoll{250};
 // A Produce request needs less than this besides its batch.
 constexpr std::int32_t kProduceOverheadBytes = 1'000;
 
@@ -49,6 +54,13 @@ wire::Error check_dead_letter_name(const config::ShareGroupConfig& group) {
   return {ErrorCode::kInvalidConfig, "its name does not start with " +
                                          group.dead_letter_topic_prefix +
                                          " (errors.deadletterqueue.topic.name.prefix)"};
+}
+
+wire::Error check_dead_letter_access(Node& node, const config::Overrides& group,
+                                     const DeadLetterAccess& access) {
+  const auto user = DeadLetterPrincipal::of(group);
+  if (!user || MUTANT("dead-letters-ignore-acls")) return {};
+  return user->check(node.access_control->permissions_of(user->principal, user->host), access);
 }
 
 }  // namespace
@@ -98,6 +110,7 @@ class DeadLetterWriter::Delivery {
   void on_created(std::expected<proto::CreateTopicsReply, CallError> reply);
   void build(const config::TopicConfig& topic, bool copies);
   void send(Built built);
+  void await_transaction();
   void read_remote();
   void append_here();
   void on_produced(wire::ProduceResponse* response, const io::IoError& error);
@@ -112,6 +125,8 @@ class DeadLetterWriter::Delivery {
   std::list<Delivery>::iterator place_;
   base::Offset end_;  // The dead letters below this offset are committed.
   base::Timer timeout_;
+  base::Timer poll_{[this] { begin_batch(); }};
+  base::Duration polled_for_{};
   bool has_created_ = false;
   // These shrink the next batch after one was too large, as it can be in the topic's codec.
   std::int32_t count_max_ = INT32_MAX;
@@ -125,8 +140,8 @@ class DeadLetterWriter::Delivery {
 
   // These are for originals that are only in the bucket.
   tier::TieredReader reader_{node_.remote_reader, reactor_.executor, [this] { read_remote(); }};
-  std::optional<base::Offset> remote_from_;  // is set while it waits for them
-  std::optional<io::FileSlice> remote_;      // is for the next batch
+  std::optional<base::Offset> remote_from_;           // is set while it waits for them
+  std::optional<DeadLetterBatch::Originals> remote_;  // is for the next batch
   io::TaskScope scope_;
 };
 
@@ -157,6 +172,13 @@ void DeadLetterWriter::Delivery::begin_batch() {
     return finish(std::move(error));
   }
   const meta::Topic* topic = image->topic(topic_);
+  DeadLetterAccess access{.topic = topic_,
+                          .creates_topic = topic == nullptr && group.dead_letter_auto_create};
+  if (group.dead_letter_copies_record) access.copied_topic = order_->source->topic();
+  if (auto error = check_dead_letter_access(node_, image->group_configs(order_->group), access);
+      error.code != ErrorCode::kNone) {
+    return finish(std::move(error));
+  }
   if (topic == nullptr) {
     if (group.dead_letter_auto_create && !has_created_) return create_topic();
     return finish({ErrorCode::kUnknownTopicOrPartition,
@@ -220,7 +242,9 @@ void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic, bool co
       .copies = copies,
       .bytes_max = static_cast<std::size_t>(std::max(0, bytes_max)),
       .count_max = count_max_,
-      .remote = std::exchange(remote_, std::nullopt)};
+      .remote = std::exchange(remote_, std::nullopt),
+      .topic = topic_,
+      .may_be_dead_letters = order_->source->config()->accepts_dead_letters};
   const auto built = std::make_shared<Built>();
   reactor_.executor.blocking(
       [built, order = order_, options] { *built = DeadLetterBatch::build(*order, options); },
@@ -230,11 +254,20 @@ void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic, bool co
 void DeadLetterWriter::Delivery::send(Built built) {
   if (!built) return finish({ErrorCode::kKafkaStorageError, std::move(built.error())});
   batch_ = std::make_shared<DeadLetterBatch>(std::move(*built));
+  if (batch_->circling_count > 0) {
+    node_.diag.warn("share", "dead letters are not written again to a topic that they have been in",
+                    {{"group", order_->group},
+                     {"topic", topic_},
+                     {"count", std::to_string(batch_->circling_count)}});
+  }
+  if (batch_->count == 0) end_ = batch_->end;
+  if (batch_->need == DeadLetterBatch::Need::kEndOfTransaction) return await_transaction();
   reactor_.executor.timers().set(timeout_, reactor_.executor.now() + kDeadLetterStepTimeout);
-  if (batch_->count == 0) {
+  if (batch_->need == DeadLetterBatch::Need::kBucket) {
     remote_from_ = batch_->end;
     return read_remote();
   }
+  if (batch_->count == 0) return begin_batch();
   if (leader_ == node_.broker_id) return append_here();
   wire::ProduceRequest request{
       .acks = -1, .timeout_ms = static_cast<std::int32_t>(kDeadLetterStepTimeout.count() / 2)};
@@ -250,12 +283,24 @@ void DeadLetterWriter::Delivery::send(Built built) {
       });
 }
 
+void DeadLetterWriter::Delivery::await_transaction() {
+  polled_for_ += kDeadLetterTransactionPoll;
+  if (polled_for_ > kDeadLetterStepTimeout) {
+    return finish({ErrorCode::kRequestTimedOut, "the copy of offset " +
+                                                    std::to_string(end_.value()) + " of " +
+                                                    order_->source->name().to_string() +
+                                                    " waits for an open transaction to end"});
+  }
+  reactor_.executor.timers().set(poll_, reactor_.executor.now() + kDeadLetterTransactionPoll);
+}
+
 void DeadLetterWriter::Delivery::read_remote() {
   if (!remote_from_) return;
   using Outcome = tier::TieredReader::Outcome;
   ReadRequest request{.from = *remote_from_,
                       .bytes_max = DeadLetterBatch::kOriginalsReadBytes,
-                      .at_least_one_batch = true};
+                      .at_least_one_batch = true,
+                      .read_committed = true};
   ReadAnswer answer;
   const Outcome outcome = reader_.read(*order_->source, request, answer);
   if (outcome == Outcome::kWaiting) return;
@@ -264,8 +309,8 @@ void DeadLetterWriter::Delivery::read_remote() {
   reader_.note_warm();
   if (answer.slice) reader_.note_used(answer, answer.slice->bytes.length);
   // An original in a gap of the log has no slice, and gets a dead letter without key and value.
-  if (answer.error == ErrorCode::kNone)
-    remote_ = answer.slice ? answer.slice->bytes : io::FileSlice{};
+  if (answer.error == ErrorCode::kNone && request.from < answer.last_stable)
+    remote_ = {answer.slice ? answer.slice->bytes : io::FileSlice{}, std::move(answer.aborted)};
   remote_from_.reset();
   begin_batch();
 }

@@ -1,6 +1,6 @@
 // Writes the records that a share group gave up to the group's dead-letter topic (KIP-1191), on
-// this broker or another. It checks that topic, and creates it if the cluster allows that. Broker
-// owns it.
+// this broker or another. It checks that topic and the ACLs, and creates it if the cluster allows
+// that. Broker owns it.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +28,7 @@ struct DeadLetterOrder {
     base::Offset last;
     std::int16_t delivery_count = 0;
     DeadLetterCause cause = DeadLetterCause::kRejected;
+    std::string reason;  // The worker that rejected the records may have given one.
   };
   std::string group;
   std::shared_ptr<Partition> source;  // This broker leads it.

@@ -6,9 +6,11 @@
 
 #include "common/admin/share_groups.h"
 #include "common/base/check.h"
+#include "common/base/mutant.h"
 #include "common/client/group_offsets.h"
 #include "common/client/offsets.h"
 #include "common/record/dead_letter.h"
+#include "common/record/delay_header.h"
 #include "common/text/quantity.h"
 
 namespace admin {
@@ -18,6 +20,8 @@ namespace {
 constexpr std::chrono::milliseconds kRedriveFetchWait{500};
 // The progress has to outlast the dead letters, and their topic may keep them for ever.
 constexpr std::chrono::years kRedriveProgressRetention{100};
+// A header takes this much memory besides its text.
+constexpr std::int64_t kRedriveHeaderBytes = 72;
 
 std::optional<std::string_view> header_value(const client::FetchedRecord& record,
                                              std::string_view name) {
@@ -48,6 +52,32 @@ bool is_original_of(const DeadLetter& letter, const client::FetchedRecord& recor
   return letter.topic_id.value_or(topic.id) == topic.id;
 }
 
+std::string origin_text(const DeadLetter& letter) {
+  return "offset " + std::to_string(letter.offset) + " of " +
+         client::partition_name(letter.topic, letter.partition);
+}
+
+// Fetches once at the first letter's offset, so that the records between distant letters are not
+// read. Returns the offset up to which it has read, which is at most `end`.
+io::Task<Try<std::int64_t>> read_originals(Client& client, client::TopicInfo topic,
+                                           std::span<const DeadLetter> letters, std::int64_t end,
+                                           bool read_committed, client::Fetcher::Sink sink) {
+  const std::int64_t first = letters.front().offset;
+  end = std::min(letters.back().offset, end - 1) + 1;
+  client::Fetcher fetcher(
+      client, {.read_committed = read_committed, .response_timeout = client.options().timeout},
+      [](const std::string&) {});
+  fetcher.assign(topic, letters.front().partition, {.next = first, .end = end});
+  std::int64_t next = first;
+  while (next == first) {
+    const auto waited = co_await fetcher.wait(kRedriveFetchWait);
+    if (!waited) co_return std::unexpected(waited.error());
+    if (const auto read = fetcher.read(sink); !read) co_return std::unexpected(read.error());
+    next = fetcher.finished() ? end : fetcher.positions().begin()->second;
+  }
+  co_return next;
+}
+
 }  // namespace
 
 std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
@@ -64,7 +94,7 @@ std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
       partition > INT32_MAX || offset < 0) {
     return std::nullopt;
   }
-  return DeadLetter{
+  DeadLetter letter{
       .topic = std::string(topic),
       .partition = static_cast<std::int32_t>(partition),
       .offset = offset,
@@ -74,6 +104,15 @@ std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
       .value = std::optional<std::string>(record.value),
       .place = "offset " + std::to_string(record.offset) + " of " +
                client::partition_name(record.topic, record.partition)};
+  for (const auto& [name, value] : record.headers) {
+    if (name == headers::kAborted) letter.is_aborted = value != "false";
+    if (name.starts_with(headers::kOriginalPrefix)) {
+      letter.headers.emplace_back(name.substr(headers::kOriginalPrefix.size()), value);
+    } else if (!name.starts_with(headers::kReservedPrefix)) {
+      letter.headers.emplace_back(name, value);
+    }
+  }
+  return letter;
 }
 
 Redrive::Redrive(Client& client, RedrivePlan plan, Options options)
@@ -131,6 +170,8 @@ io::Task<Try<void>> Redrive::read_letters() {
     auto letter = parse_dead_letter(record, plan_.group);
     if (!letter) return true;
     size += std::ssize(record.key.value_or("")) + std::ssize(record.value.value_or(""));
+    for (const auto& [name, value] : record.headers)
+      size += kRedriveHeaderBytes + std::ssize(name) + std::ssize(value.value_or(""));
     letters_.push_back(std::move(*letter));
     return ++letter_count_ != options_.limit && letters_.size() < kRedriveRoundLettersMax &&
            size < kRedriveRoundBytesMax;
@@ -215,64 +256,86 @@ io::Task<Try<void>> Redrive::send_to_topic(Letters letters) {
 // `end` is the partition's high watermark.
 io::Task<Try<void>> Redrive::send_to_partition(client::BufferedProducer& producer, Letters letters,
                                                std::int64_t end) {
+  Committed committed;
   while (!letters.empty() && letters.front().offset < end) {
-    if (auto good = co_await send_next_originals(producer, letters, end); !good) co_return good;
+    if (auto good = co_await send_next_originals(producer, letters, end, committed); !good)
+      co_return good;
     if (!producer.is_full()) continue;
     if (auto good = co_await producer.flush(); !good) co_return good;
   }
-  for (const DeadLetter& letter : letters) add(producer, letter, nullptr);
+  for (const DeadLetter& letter : letters) add(producer, letter, nullptr, committed);
   co_return Try<void>();
 }
 
-// Fetches once at the first letter's offset, and removes the letters that the response covers. So
-// the records between distant letters are not read.
+// Removes the letters that one fetch covers. It stops at the original of a transaction whose
+// outcome is unknown, and looks that up for the next call.
 io::Task<Try<void>> Redrive::send_next_originals(client::BufferedProducer& producer,
-                                                 Letters& letters, std::int64_t end) {
+                                                 Letters& letters, std::int64_t end,
+                                                 Committed& committed) {
+  bool needs_outcome = false;
   const auto add_until = [&](std::int64_t last, const client::FetchedRecord* record) {
     for (; !letters.empty() && letters.front().offset <= last; letters = letters.subspan(1)) {
       const DeadLetter& letter = letters.front();
       const bool is_same = record != nullptr && is_original_of(letter, *record, producer.topic());
-      add(producer, letter, is_same ? record : nullptr);
+      needs_outcome = is_same && record->is_transactional && letter.offset >= committed.end;
+      if (needs_outcome) return;
+      add(producer, letter, is_same ? record : nullptr, committed);
     }
   };
-  const std::int64_t first = letters.front().offset;
-  const std::int64_t last = std::min(letters.back().offset, end - 1);
-  client::Fetcher fetcher(client_,
-                          {.read_committed = false, .response_timeout = client_.options().timeout},
-                          [](const std::string&) {});
-  fetcher.assign(producer.topic(), letters.front().partition, {.next = first, .end = last + 1});
-  std::int64_t next = first;
-  while (next == first) {
-    if (auto good = co_await fetcher.wait(kRedriveFetchWait); !good) co_return good;
-    const auto read = fetcher.read([&](const client::FetchedRecord& record) {
-      add_until(record.offset, &record);
-      return !producer.is_full();
-    });
-    if (!read) co_return std::unexpected(read.error());
-    next = fetcher.finished() ? last + 1 : fetcher.positions().begin()->second;
+  const client::Fetcher::Sink sink = [&](const client::FetchedRecord& record) {
+    add_until(record.offset, &record);
+    return !needs_outcome && !producer.is_full();
+  };
+  const auto next = co_await read_originals(client_, producer.topic(), letters, end, false, sink);
+  if (!next) co_return std::unexpected(next.error());
+  if (needs_outcome) co_return co_await find_committed(producer.topic(), letters, committed);
+  add_until(*next - 1, nullptr);
+  co_return Try<void>();
+}
+
+io::Task<Try<void>> Redrive::find_committed(client::TopicInfo topic, Letters letters,
+                                            Committed& committed) {
+  std::vector<client::OffsetQuery> queries{{.partition = letters.front().partition}};
+  const auto stable = co_await client::list_offsets(client_, topic, std::move(queries), true);
+  if (!stable) co_return std::unexpected(stable.error());
+  const std::int64_t end = stable->front().value_or(0);
+  if (letters.front().offset >= end) {
+    co_return std::unexpected(
+        Error{.what = origin_text(letters.front()) + " is in or behind an open transaction",
+              .hint = "repeat the redrive when that has ended"});
   }
-  add_until(next - 1, nullptr);
+  const client::Fetcher::Sink sink = [&](const client::FetchedRecord& record) {
+    if (std::ranges::binary_search(letters, record.offset, {}, &DeadLetter::offset))
+      committed.offsets.insert(record.offset);
+    return true;
+  };
+  const auto next = co_await read_originals(client_, std::move(topic), letters, end, true, sink);
+  if (!next) co_return std::unexpected(next.error());
+  committed.end = *next;
   co_return Try<void>();
 }
 
 void Redrive::add(client::BufferedProducer& producer, const DeadLetter& letter,
-                  const client::FetchedRecord* original) {
-  if (original == nullptr && !letter.has_copy) {
-    return skip(letter, "offset " + std::to_string(letter.offset) + " of " +
-                            client::partition_name(letter.topic, letter.partition) +
-                            " is gone, and the dead letter has no copy");
-  }
-  if (options_.is_dry_run) {
-    ++(original != nullptr ? outcome_.originals : outcome_.copies);
-    return;
-  }
-  client::OutgoingRecord record{.key = letter.key, .value = letter.value};
+                  const client::FetchedRecord* original, const Committed& committed) {
+  const bool is_aborted =
+      letter.is_aborted.value_or(false) || (original != nullptr && original->is_transactional &&
+                                            !committed.offsets.contains(letter.offset));
+  if (is_aborted && !MUTANT("redrive-sends-aborted"))
+    return skip(letter, origin_text(letter) + " belongs to an aborted transaction");
+  if (original == nullptr && !letter.has_copy)
+    return skip(letter, origin_text(letter) + " is gone, and the dead letter has no copy");
+  if (options_.is_dry_run) return count_sent(letter, original != nullptr);
+  client::OutgoingRecord record{
+      .key = letter.key, .value = letter.value, .headers = letter.headers};
   if (letter.partition < producer.partition_count()) record.partition = letter.partition;
   if (original != nullptr) {
     record.key = original->key;
     record.value = original->value;
-    for (const auto& [name, value] : original->headers) record.headers.emplace_back(name, value);
+    record.headers = {original->headers.begin(), original->headers.end()};
   }
+  // The record has waited for its delay already.
+  std::erase_if(record.headers,
+                [](const auto& each) { return each.first == record::kDelayHeader; });
   const auto index = static_cast<std::size_t>(&letter - letters_.data());
   is_original_[index] = original != nullptr;
   const Try<void> added = producer.add(std::move(record), now_, index);
@@ -285,10 +348,15 @@ client::BufferedProducer& Redrive::producer_for(const client::TopicInfo& topic) 
     skip(letters_[index], error.what);
   };
   const auto count = [this](const client::Delivery& delivery) {
-    ++(is_original_[delivery.index] ? outcome_.originals : outcome_.copies);
+    count_sent(letters_[delivery.index], is_original_[delivery.index]);
   };
   return producers_.try_emplace(topic.name, client_, topic, std::move(options), count)
       .first->second;
+}
+
+void Redrive::count_sent(const DeadLetter& letter, bool is_original) {
+  ++(is_original ? outcome_.originals : outcome_.copies);
+  if (!is_original && !letter.is_aborted.has_value()) ++outcome_.unverified_copies;
 }
 
 void Redrive::skip(const DeadLetter& letter, const std::string& reason) {

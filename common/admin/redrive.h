@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/admin/limits.h"
@@ -29,9 +30,11 @@ struct DeadLetter {
   std::int32_t partition = 0;
   std::int64_t offset = 0;
   std::optional<base::Uuid> topic_id;  // Apache Kafka does not write it.
-  bool has_copy = false;               // The key and the value are then the original's.
+  bool has_copy = false;               // The next three are then the original's.
   std::optional<std::string> key;
   std::optional<std::string> value;
+  std::vector<std::pair<std::string, std::optional<std::string>>> headers;
+  std::optional<bool> is_aborted;  // Only a copy says so, and not one of Kafka or an older release.
   std::string place;  // It is the dead letter's own partition and offset, for messages.
 };
 // Returns nothing unless the record is a well-formed dead letter of the group.
@@ -47,8 +50,10 @@ class Redrive {
   };
   struct Outcome {
     std::int64_t originals = 0;  // These were sent from their topic, with their headers.
-    std::int64_t copies = 0;     // These were sent from the key and value of the dead letter.
-    std::int64_t skipped = 0;    // These cannot be sent, and a later redrive does not try again.
+    std::int64_t copies = 0;     // These were sent from the copy in the dead letter.
+    // So many of the copies did not say whether their original was aborted.
+    std::int64_t unverified_copies = 0;
+    std::int64_t skipped = 0;  // These cannot be sent, and a later redrive does not try again.
     std::vector<std::string> reasons;  // They explain the first ones that were skipped.
   };
 
@@ -66,6 +71,11 @@ class Redrive {
 
  private:
   using Letters = std::span<const DeadLetter>;
+  // Of a partition's originals below `end`, a read_committed consumer gets these.
+  struct Committed {
+    std::set<std::int64_t> offsets;
+    std::int64_t end = 0;
+  };
 
   io::Task<Try<void>> begin();
   io::Task<Try<void>> read_letters();
@@ -75,9 +85,12 @@ class Redrive {
   io::Task<Try<void>> send_to_partition(client::BufferedProducer& producer, Letters letters,
                                         std::int64_t end);
   io::Task<Try<void>> send_next_originals(client::BufferedProducer& producer, Letters& letters,
-                                          std::int64_t end);
+                                          std::int64_t end, Committed& committed);
+  io::Task<Try<void>> find_committed(client::TopicInfo topic, Letters letters,
+                                     Committed& committed);
   void add(client::BufferedProducer& producer, const DeadLetter& letter,
-           const client::FetchedRecord* original);
+           const client::FetchedRecord* original, const Committed& committed);
+  void count_sent(const DeadLetter& letter, bool is_original);
   client::BufferedProducer& producer_for(const client::TopicInfo& topic);
   void skip(const DeadLetter& letter, const std::string& reason);
 

@@ -42,6 +42,17 @@ TEST(AdminDeadLetter, NeedsItsGroupAndAPlaceThatCanExist) {
   EXPECT_TRUE(letter_with(letter_headers::kCopied, "true").value().has_copy);
 }
 
+// Goal: a copy has the original's headers under their own names, and none of the dead letter's.
+TEST(AdminDeadLetter, RestoresTheHeadersOfItsOriginal) {
+  using Headers = decltype(DeadLetter::headers);
+  EXPECT_EQ(letter_with("trace", std::nullopt).value().headers, (Headers{{"trace", std::nullopt}}));
+  const DeadLetter nested =
+      letter_with("__dlq.moldau.original.__dlq.moldau.aborted", "true").value();
+  EXPECT_EQ(nested.headers, (Headers{{"__dlq.moldau.aborted", "true"}}));
+  EXPECT_EQ(nested.is_aborted, std::nullopt);
+  EXPECT_EQ(letter_with(letter_headers::kAborted, "true").value().is_aborted, true);
+}
+
 class AdminRedrive : public TestPartitions {};
 
 TEST_F(AdminRedrive, ResumesWithinTheLog) {

@@ -106,6 +106,7 @@ class Walk {
       section = plain;
     }
     message_.leader_epoch = batch.leader_epoch().value();
+    message_.is_transactional = batch.is_transactional();
     message_.log_append_time = batch.timestamp_type() == record::TimestampType::kLogAppendTime;
     record::RecordReader reader(section, batch.count());
     record::RecordView record;

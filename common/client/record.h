@@ -23,6 +23,7 @@ struct FetchedRecord {
   std::optional<std::string_view> key;
   std::optional<std::string_view> value;
   std::vector<std::pair<std::string_view, std::optional<std::string_view>>> headers;
+  bool is_transactional = false;
 };
 
 // A record that is to be produced.

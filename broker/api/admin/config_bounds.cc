@@ -17,13 +17,19 @@ std::optional<std::string> why_bad_group_configs(const meta::Image& image, const
     if (auto good = check(configs, layers); !good) return std::move(good.error().message);
   }
   // Records would wait forever for a dead-letter topic that cannot exist.
-  const std::string topic = config::ShareGroupConfig::resolve(configs, layers).dead_letter_topic;
+  const auto share = config::ShareGroupConfig::resolve(configs, layers);
+  const std::string& topic = share.dead_letter_topic;
   if (topic.empty()) return std::nullopt;
   auto why = meta::why_bad_topic_name(topic);
-  // A name from before the feature was lowered must not block the changes of other keys.
-  if (!why && !image.has_dead_letters() &&
+  // A name from before the prefix or the feature changed must not block the changes of other keys.
+  const bool is_new =
       topic !=
-          config::ShareGroupConfig::resolve(image.group_configs(group), layers).dead_letter_topic) {
+      config::ShareGroupConfig::resolve(image.group_configs(group), layers).dead_letter_topic;
+  if (!why && is_new && !topic.starts_with(share.dead_letter_topic_prefix)) {
+    why = "the name must start with " + share.dead_letter_topic_prefix +
+          " (errors.deadletterqueue.topic.name.prefix).";
+  }
+  if (!why && is_new && !image.has_dead_letters()) {
     why =
         "dead letters need share.version 2. Run `kafka-features upgrade --feature "
         "share.version=2`.";

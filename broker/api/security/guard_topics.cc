@@ -1,6 +1,7 @@
 // The guards of the topic and config APIs. They also enforce the quota on creating and deleting
 // partitions.
 #include "broker/api/admin/config_entries.h"
+#include "broker/api/security/dead_letter_configs.h"
 #include "broker/api/security/guard.h"
 #include "broker/node/node.h"
 #include "common/meta/image.h"
@@ -208,13 +209,17 @@ bool guard(Context& context, wire::DescribeConfigsRequest& request,
 
 bool guard(Context& context, wire::AlterConfigsRequest& request,
            Reply<wire::AlterConfigsResponse>& reply) {
-  return remove_denied_configs(context.may, request, reply, &wire::AlterConfigsResponse::responses);
+  remove_denied_configs(context.may, request, reply, &wire::AlterConfigsResponse::responses);
+  guard_dead_letters(context, request, reply);
+  return true;
 }
 
 bool guard(Context& context, wire::IncrementalAlterConfigsRequest& request,
            Reply<wire::IncrementalAlterConfigsResponse>& reply) {
-  return remove_denied_configs(context.may, request, reply,
-                               &wire::IncrementalAlterConfigsResponse::responses);
+  remove_denied_configs(context.may, request, reply,
+                        &wire::IncrementalAlterConfigsResponse::responses);
+  guard_dead_letters(context, request, reply);
+  return true;
 }
 
 }  // namespace broker::api

@@ -82,7 +82,8 @@ inline constexpr auto kPermissions = [] {
        .group = kAlterConfigs,
        .cluster = kAlterConfigs,
        .changes = true,
-       .note = "It is checked on each named resource."},
+       .note = "It is checked on each named resource. A group's dead letters also need Write on "
+               "their topic, and their copies need Read on the group's topics."},
       {.api = "AlterReplicaLogDirs", .cluster = kAlter, .changes = true},
       {.api = "DescribeLogDirs", .cluster = kDescribe},
       {.api = "SaslAuthenticate"},
@@ -94,7 +95,8 @@ inline constexpr auto kPermissions = [] {
        .group = kAlterConfigs,
        .cluster = kAlterConfigs,
        .changes = true,
-       .note = "It is checked on each named resource."},
+       .note = "It is checked on each named resource. A group's dead letters also need Write on "
+               "their topic, and their copies need Read on the group's topics."},
       {.api = "AlterPartitionReassignments", .cluster = kAlter, .changes = true},
       {.api = "ListPartitionReassignments", .cluster = kDescribe},
       {.api = "OffsetDelete", .topic = kRead, .group = kDelete, .changes = true},

@@ -51,6 +51,12 @@ void report_redrive(const RedriveOptions& options, const std::string& topic,
                     const admin::Redrive& redrive, Context& context) {
   const admin::Redrive::Outcome& outcome = redrive.outcome();
   for (const std::string& reason : outcome.reasons) context.remark("warning: " + reason);
+  if (outcome.unverified_copies > 0) {
+    context.remark(
+        fmt::format("warning: for {} of Kafka or an earlier release, the original is gone, so its "
+                    "headers and whether it was aborted are unknown",
+                    counted(outcome.unverified_copies, "dead letter")));
+  }
   if (context.json()) {
     Json json;
     json["group"] = options.group;
@@ -58,6 +64,7 @@ void report_redrive(const RedriveOptions& options, const std::string& topic,
     json["executed"] = !options.how.is_dry_run;
     json["originals"] = outcome.originals;
     json["copies"] = outcome.copies;
+    json["unverified_copies"] = outcome.unverified_copies;
     json["skipped"] = outcome.skipped;
     json["remaining"] = redrive.unsent();
     return context.print_json(json);
@@ -66,7 +73,7 @@ void report_redrive(const RedriveOptions& options, const std::string& topic,
       "{} {} of group {}", options.how.is_dry_run ? "would redrive" : "redrove",
       counted(outcome.originals + outcome.copies, "dead letter"), escape_control(options.group));
   if (outcome.copies > 0)
-    text += fmt::format(", {} of them as a copy without headers", human_count(outcome.copies));
+    text += fmt::format(", {} of them as a copy", human_count(outcome.copies));
   if (redrive.unsent() > 0) {
     text += fmt::format("; topic {} has {}", topic, counted(redrive.unsent(), "more record"));
   }

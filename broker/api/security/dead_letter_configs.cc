@@ -1,0 +1,104 @@
+#include "broker/api/security/dead_letter_configs.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "broker/api/admin/config_entries.h"
+#include "broker/api/security/guard.h"
+#include "broker/dead_letter/dead_letter_principal.h"
+#include "common/base/level.h"
+#include "common/base/text.h"
+#include "proto/controller.pb.h"
+
+namespace broker::api {
+namespace {
+
+constexpr std::string_view kDeadLetterNameKey = "errors.deadletterqueue.topic.name";
+constexpr std::string_view kDeadLetterCopyKey = "errors.deadletterqueue.copy.record.enable";
+constexpr Permission kWritesDeadLetters{.api = "AlterConfigs", .topic = auth::Operation::kWrite};
+
+// What a request does to the dead letters of one group.
+struct DeadLetterChange {
+  std::optional<std::string> topic;  // It is empty if the request removes the name.
+  bool takes_over = false;           // The dead letters become the caller's choice.
+};
+
+template <class Config>
+concept IncrementalConfig = requires(Config config) { config.config_operation; };
+
+template <class Config>
+DeadLetterChange dead_letter_change(const std::vector<Config>& configs) {
+  DeadLetterChange change;
+  if constexpr (!IncrementalConfig<Config>) change.topic = "";
+  for (const Config& config : configs) {
+    std::string value(base::trim(config.value.value_or("")));
+    if constexpr (IncrementalConfig<Config>) {
+      if (config.config_operation == proto::CONFIG_OP_DELETE) value.clear();
+    }
+    const bool enables_copies =
+        config.name == kDeadLetterCopyKey && !value.empty() && base::to_lower(value) != "false";
+    if (config.name == kDeadLetterNameKey && change.topic.value_or("").empty())
+      change.topic = value;
+    if (change.topic || enables_copies || config.name == kDeadLetterPrincipalConfig)
+      change.takes_over = true;
+  }
+  return change;
+}
+
+// This does not look at the group's current configs, which another request may be changing.
+template <class Config>
+void name_dead_letter_principal(const Context& context, std::vector<Config>& configs) {
+  const DeadLetterChange change = dead_letter_change(configs);
+  std::erase_if(configs,
+                [](const Config& each) { return each.name == kDeadLetterPrincipalConfig; });
+  if (!change.takes_over || context.node.image()->level() < base::kLossLevel) return;
+  Config config{.name = std::string(kDeadLetterPrincipalConfig)};
+  if (!context.may.everything() && change.topic != "") {
+    config.value =
+        DeadLetterPrincipal{"User:" + context.caller.user(), context.caller.host()}.to_string();
+    configs.push_back(std::move(config));
+  } else if constexpr (IncrementalConfig<Config>) {
+    config.config_operation = proto::CONFIG_OP_DELETE;
+    configs.push_back(std::move(config));
+  }
+}
+
+void guard_dead_letter_configs(Context& context, auto& request, auto& reply) {
+  const auto image = context.node.image();
+  const auto error_of = [&](const auto& asked) {
+    if (asked.resource_type != kGroupResource) return wire::ErrorCode::kNone;
+    const DeadLetterChange change = dead_letter_change(asked.configs);
+    const meta::Configs& current = image->group_configs(asked.resource_name);
+    const auto named = current.find(kDeadLetterNameKey);
+    const std::string topic = change.topic.value_or(named == current.end() ? "" : named->second);
+    if (!change.takes_over || topic.empty()) return wire::ErrorCode::kNone;
+    return unless(Permit(context.caller, kWritesDeadLetters).topic(topic), kTopicDenied);
+  };
+  remove_denied(request.resources, reply, error_of,
+                [](auto& response, const auto& asked, wire::ErrorCode code) {
+                  response.responses.push_back(
+                      {.error_code = code,
+                       .error_message = "Configuring dead letters needs Write on their topic.",
+                       .resource_type = asked.resource_type,
+                       .resource_name = asked.resource_name});
+                });
+  for (auto& asked : request.resources) {
+    if (asked.resource_type == kGroupResource) name_dead_letter_principal(context, asked.configs);
+  }
+}
+
+}  // namespace
+
+void guard_dead_letters(Context& context, wire::AlterConfigsRequest& request,
+                        Reply<wire::AlterConfigsResponse>& reply) {
+  guard_dead_letter_configs(context, request, reply);
+}
+
+void guard_dead_letters(Context& context, wire::IncrementalAlterConfigsRequest& request,
+                        Reply<wire::IncrementalAlterConfigsResponse>& reply) {
+  guard_dead_letter_configs(context, request, reply);
+}
+
+}  // namespace broker::api
