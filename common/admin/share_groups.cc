@@ -93,6 +93,9 @@ void take_windows(const Arrival& arrival, const std::map<base::Uuid, std::string
       window.counts = {each.available_count, each.delayed_count, each.acquired_count,
                        each.archiving_count};
       window.dead_letter_error = each.dead_letter_error;
+      window.is_full = each.is_full;
+      if (each.oldest_age_ms >= 0) window.oldest_age_ms = each.oldest_age_ms;
+      window.removed_count = each.removed_count;
       for (const auto& range : each.ranges) window.ranges.push_back(in_flight_range(range));
     }
   }
@@ -215,6 +218,34 @@ std::optional<std::string> ShareWindows::dead_letter_error() const {
     if (window.dead_letter_error) return window.dead_letter_error;
   }
   return std::nullopt;
+}
+
+std::optional<std::int64_t> ShareWindows::oldest_age_ms() const {
+  std::optional<std::int64_t> oldest;
+  for (const auto& [where, window] : partitions) oldest = std::max(oldest, window.oldest_age_ms);
+  return oldest;
+}
+
+std::int64_t ShareWindows::removed_count() const {
+  std::int64_t count = 0;
+  for (const auto& [where, window] : partitions) count += window.removed_count;
+  return count;
+}
+
+std::optional<std::string> ShareWindows::stall() const {
+  const auto is_full = [](const auto& each) { return each.second.is_full; };
+  const auto first = std::ranges::find_if(partitions, is_full);
+  if (first == partitions.end()) return std::nullopt;
+  const auto& [where, window] = *first;
+  std::string text = client::partition_name(where.first, where.second) +
+                     " has reached share.partition.max.record.locks with " +
+                     std::to_string(window.counts.acquired) + " acquired, " +
+                     std::to_string(window.counts.delayed) + " delayed, " +
+                     std::to_string(window.counts.available) + " available and " +
+                     std::to_string(window.counts.archiving) + " archiving records";
+  const auto count = std::ranges::count_if(partitions, is_full);
+  if (count > 1) text += " (" + std::to_string(count) + " partitions are at that limit)";
+  return text;
 }
 
 std::map<std::string, std::int64_t> ShareWindows::held_by_members() const {

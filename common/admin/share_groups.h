@@ -65,6 +65,10 @@ struct ShareWindow {
   InFlightCounts counts;
   std::optional<std::string> dead_letter_error;  // It says why records stay in kArchiving.
   std::vector<InFlightRange> ranges;             // A leader reports only the first 1,000.
+  bool is_full = false;  // So many records are unfinished that no new one is delivered.
+  std::optional<std::int64_t> oldest_age_ms;  // It is that of the first unfinished record.
+  // Retention or a deletion has removed so many unfinished records under this leader.
+  std::int64_t removed_count = 0;
 };
 
 struct ShareWindows {
@@ -77,6 +81,10 @@ struct ShareWindows {
   std::optional<InFlightCounts> total() const;
   // Returns the error of the first partition that has one.
   std::optional<std::string> dead_letter_error() const;
+  std::optional<std::int64_t> oldest_age_ms() const;
+  std::int64_t removed_count() const;
+  // Says which partitions deliver no new records, and why.
+  std::optional<std::string> stall() const;
   // Returns the number of records that each member holds, by its ID.
   std::map<std::string, std::int64_t> held_by_members() const;
 };

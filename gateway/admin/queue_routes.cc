@@ -76,6 +76,9 @@ io::Task<void> add_queue_summary(Context& context, const admin::Group& group, Js
     for (std::size_t i = 0; i < group.members.size(); ++i)
       page["members"][i]["acquired"] = held[group.members[i].id];
   }
+  page["oldest_age_ms"] = or_null(windows.oldest_age_ms());
+  page["stall"] = or_null(windows.stall());
+  page["removed"] = windows.removed_count();
   page["dead_letter_error"] = or_null(windows.dead_letter_error());
   page["dead_letters"] = nullptr;
   if (letters) {
@@ -134,6 +137,7 @@ Page redrive_dead_letters(Context& context) {
   }
   page["originals"] = outcome.originals;
   page["copies"] = outcome.copies;
+  page["unverified_copies"] = outcome.unverified_copies;
   page["skipped"] = outcome.skipped;
   page["reasons"] = outcome.reasons;
   page["remaining"] = redrive.remaining();

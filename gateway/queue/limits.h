@@ -20,6 +20,9 @@ inline constexpr std::int64_t kReceiveSizeMax = 4 << 20;
 inline constexpr std::size_t kReceivedRecordsSizeMax = 16 << 20;
 // Brokers have a lower limit of their own.
 inline constexpr std::chrono::hours kQueueLockMax{24};
+// Brokers refuse a longer delay or reason.
+inline constexpr std::chrono::days kQueueDelayMax{7};
+inline constexpr std::size_t kQueueReasonSizeMax = 1024;
 // The gateway keeps the names of the groups in use.
 inline constexpr std::size_t kQueueGroupSizeMax = 1024;
 // A request that no leader serves fails with 503 after this time, which outlasts an election.

@@ -121,7 +121,7 @@ io::Task<Answer> QueueApi::post_receive(Call& call) {
 
 io::Task<Answer> QueueApi::post_receipts(Call& call, client::Acknowledgement type) {
   const bool is_renewal = type == client::Acknowledgement::kRenew;
-  const auto query = parse_receipts_query(call.request, is_renewal);
+  const auto query = parse_receipts_query(call.request, type);
   if (!query) co_return std::unexpected(query.error());
   if (const auto admitted = admit(call); !admitted) co_return std::unexpected(admitted.error());
   const base::Instant started = call.caller->client().now();
@@ -129,11 +129,11 @@ io::Task<Answer> QueueApi::post_receipts(Call& call, client::Acknowledgement typ
                                                                     started + kTopicLookupTimeout);
   if (!topic) co_return fail(topic.error());
   const client::Queue queue{.group = call.path("group"), .topic = *topic};
-  auto held = ranges_of_receipts(query->receipts, queue, type);
+  auto held = ranges_of_receipts(query->receipts, queue, query->type);
   if (!held) co_return std::unexpected(held.error());
   const auto kafka = call.caller->state<CallerQueues>().borrow_client();
   const client::Acknowledged done = co_await client::acknowledge(
-      *kafka, queue, std::move(held->ranges), query->lock, started + kQueueOutageTimeout);
+      *kafka, queue, std::move(held->ranges), query->details, started + kQueueOutageTimeout);
   co_return receipts_response(held->range_of_receipt, done, is_renewal);
 }
 

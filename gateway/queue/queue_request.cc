@@ -30,11 +30,44 @@ Try<void> set_receive_parameter(ReceiveQuery& query, std::string_view name,
   if (name == "lock") return set_lock(query.lock, value);
   if (name == "decode")
     return store(choice_in(name, value, {"false", "true", "text"}), query.style.decoding);
-  return unknown_parameter(name, "limit, max_bytes, wait, lock, decode");
+  if (name != "from") return unknown_parameter(name, "limit, max_bytes, wait, lock, decode, from");
+  query.reads_existing = value == "earliest";
+  if (query.reads_existing) return {};
+  return fail(400,
+              "The parameter from can only be earliest. Without it, the group's config "
+              "share.auto.offset.reset decides.");
+}
+
+// Returns the name of the route's own parameter, or nothing.
+std::string detail_name(client::Acknowledgement route) {
+  if (route == client::Acknowledgement::kRenew) return "lock";
+  if (route == client::Acknowledgement::kRelease) return "delay";
+  return route == client::Acknowledgement::kReject ? "reason" : "";
+}
+
+Try<void> set_detail(ReceiptsQuery& query, std::string_view name, std::string_view value) {
+  if (name == "lock") return set_lock(query.details.lock, value);
+  if (name == "reason") {
+    if (value.size() > kQueueReasonSizeMax)
+      return fail(400,
+                  "A reason can have at most " + std::to_string(kQueueReasonSizeMax) + " bytes.");
+    query.details.reason = value;
+    query.type = client::Acknowledgement::kRejectWithReason;
+    return {};
+  }
+  const auto delay = text::parse_duration(value);
+  if (!delay || delay->count() < 0 || *delay > kQueueDelayMax) {
+    return fail(400, "The parameter delay must be a duration from 0s to " +
+                         std::to_string(kQueueDelayMax.count()) + "d, such as 5m.");
+  }
+  query.details.delay = *delay;
+  query.type = client::Acknowledgement::kReleaseAfterDelay;
+  return {};
 }
 
 // These two stop after one receipt too many.
-Try<void> add_json_receipts(std::string_view body, std::vector<std::string>& receipts) {
+Try<void> add_json_receipts(std::string_view body, const std::string& detail,
+                            ReceiptsQuery& query) {
   const auto json = parse_json(body);
   if (!json) return fail(400, "The request body is not valid JSON: " + json.error() + ".");
   const Json* list = member(*json, "receipts");
@@ -43,10 +76,13 @@ Try<void> add_json_receipts(std::string_view body, std::vector<std::string>& rec
     return fail(400, R"(A JSON body must have the form {"receipts": ["RECEIPT", ...]}.)");
   }
   for (const Json& each : *list) {
-    if (std::ssize(receipts) > kQueueRecordsMax) break;
-    receipts.push_back(each.get_ref<const std::string&>());
+    if (std::ssize(query.receipts) > kQueueRecordsMax) break;
+    query.receipts.push_back(each.get_ref<const std::string&>());
   }
-  return {};
+  const Json* value = detail.empty() || detail == "lock" ? nullptr : member(*json, detail);
+  if (value == nullptr || value->is_null()) return {};
+  if (!value->is_string()) return fail(400, "The member " + detail + " must be a string.");
+  return set_detail(query, detail, value->get_ref<const std::string&>());
 }
 
 void add_plain_receipts(std::string_view body, std::vector<std::string>& receipts) {
@@ -72,14 +108,16 @@ Try<ReceiveQuery> parse_receive_query(const http::Request& request) {
   return query;
 }
 
-Try<ReceiptsQuery> parse_receipts_query(const http::Request& request, bool is_renewal) {
-  ReceiptsQuery query;
+Try<ReceiptsQuery> parse_receipts_query(const http::Request& request,
+                                        client::Acknowledgement route) {
+  ReceiptsQuery query{.type = route};
+  const std::string detail = detail_name(route);
   for (const auto& [name, value] : request.query) {
     if (name == "receipt") {
       query.receipts.push_back(value);
-    } else if (name != "lock" || !is_renewal) {
-      return unknown_parameter(name, is_renewal ? "receipt, lock" : "receipt");
-    } else if (const auto set = set_lock(query.lock, value); !set) {
+    } else if (name != detail || detail.empty()) {
+      return unknown_parameter(name, detail.empty() ? "receipt" : "receipt, " + detail);
+    } else if (const auto set = set_detail(query, name, value); !set) {
       return std::unexpected(set.error());
     }
   }
@@ -90,7 +128,7 @@ Try<ReceiptsQuery> parse_receipts_query(const http::Request& request, bool is_re
   }
   if (start == std::string::npos || (request.body[start] != '{' && request.body[start] != '[')) {
     add_plain_receipts(request.body, query.receipts);
-  } else if (const auto added = add_json_receipts(request.body, query.receipts); !added) {
+  } else if (const auto added = add_json_receipts(request.body, detail, query); !added) {
     return std::unexpected(added.error());
   }
   if (std::ssize(query.receipts) <= kQueueRecordsMax) return query;

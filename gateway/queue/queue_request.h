@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/client/share/queue_calls.h"
 #include "gateway/api/call.h"
 #include "gateway/queue/limits.h"
 #include "gateway/records/record_printer.h"
@@ -17,15 +18,17 @@ struct ReceiveQuery {
   std::int32_t size_max = kReceiveSizeDefault;
   std::chrono::milliseconds wait{0};
   std::chrono::milliseconds lock{0};  // Zero means the group's duration.
+  bool reads_existing = false;        // A group that is new to the topic starts at its beginning.
   PrintStyle style;
 };
 Try<ReceiveQuery> parse_receive_query(const http::Request& request);
 
 struct ReceiptsQuery {
   std::vector<std::string> receipts;  // Those of the URL come before those of the body.
-  std::chrono::milliseconds lock{0};
+  client::Acknowledgement type{};     // A delay or a reason changes that of the route.
+  client::AcknowledgeDetails details;
 };
-// Only a renewal takes the parameter `lock`.
-Try<ReceiptsQuery> parse_receipts_query(const http::Request& request, bool is_renewal);
+Try<ReceiptsQuery> parse_receipts_query(const http::Request& request,
+                                        client::Acknowledgement route);
 
 }  // namespace gateway

@@ -7,6 +7,8 @@
 namespace gateway {
 namespace {
 
+using enum client::Acknowledgement;
+
 http::Request queue_request_with(const std::string& query, std::string body) {
   http::Request request{.body = std::move(body)};
   EXPECT_TRUE(http::parse_target("/?" + query, request));
@@ -23,7 +25,8 @@ TEST(QueueRequest, ReadsAReceive) {
       {"limit=0", "", "from 1 to 1000"},   {"limit=1001", "", "from 1 to 1000"},
       {"max_bytes=0", "", "max_bytes"},    {"wait=61s", "", "at most 60s"},
       {"lock=10ms", "", "from 1s to 24h"}, {"lock=25h", "", "from 1s to 24h"},
-      {"from=earliest", "", "is unknown"}, {"", R"({"limit":5})", "in the URL"}};
+      {"to=latest", "", "is unknown"},     {"from=1h", "", "only be earliest"},
+      {"", R"({"limit":5})", "in the URL"}};
   for (const auto& [parameters, body, words] : mistakes) {
     EXPECT_THAT(parse_receive_query(queue_request_with(parameters, body)).error().message,
                 testing::HasSubstr(words));
@@ -45,12 +48,29 @@ TEST(QueueRequest, ReadsReceipts) {
                                   {"receipt=a&lock=5s", "", "is unknown"},
                                   {"", too_many, "at most 1000"}};
   for (const auto& [parameters, body, expected] : cases) {
-    const auto query = parse_receipts_query(queue_request_with(parameters, body), false);
+    const auto query = parse_receipts_query(queue_request_with(parameters, body), kAccept);
     EXPECT_THAT(query ? "<" + base::join(query->receipts, ",") + ">" : query.error().message,
                 testing::HasSubstr(expected));
   }
-  EXPECT_EQ(parse_receipts_query(queue_request_with("receipt=a&lock=5s", ""), true)->lock.count(),
+  EXPECT_EQ(parse_receipts_query(queue_request_with("receipt=a&lock=5s", ""), kRenew)
+                ->details.lock.count(),
             5000);
+}
+
+// Goal: a delay and a reason come from the URL or the body, within bounds and only at their routes.
+TEST(QueueRequest, ReadsADelayAndAReason) {
+  const auto parse = [](client::Acknowledgement route, const std::string& query,
+                        const char* body = "a") {
+    return parse_receipts_query(queue_request_with(query, body), route);
+  };
+  EXPECT_EQ(parse(kRelease, "").value().type, kRelease);
+  EXPECT_EQ(parse(kRelease, "delay=0s").value().type, kReleaseAfterDelay);
+  EXPECT_EQ(parse(kRelease, "delay=7d").value().details.delay, kQueueDelayMax);
+  EXPECT_EQ(parse(kReject, "", R"({"receipts":[],"reason":"bad"})").value().details.reason, "bad");
+  EXPECT_FALSE(parse(kRelease, "delay=8d"));
+  EXPECT_FALSE(parse(kRelease, "", R"({"receipts":[],"delay":5})"));
+  EXPECT_FALSE(parse(kRelease, "reason=bad"));
+  EXPECT_FALSE(parse(kReject, "reason=" + std::string(kQueueReasonSizeMax + 1, 'x')));
 }
 
 }  // namespace

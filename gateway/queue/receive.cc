@@ -134,8 +134,8 @@ class Receiver {
     const std::pair wanted(queue_.topic->id, queue_.topic->partitions.size());
     if (known_->subscribed == wanted) co_return;
     const auto kafka = queues_.borrow_client();
-    const auto subscribed =
-        co_await client::try_subscribe(*kafka, queue_, kafka->now() + kBrokerSilenceMax);
+    const auto subscribed = co_await client::try_subscribe(
+        *kafka, queue_, kafka->now() + kBrokerSilenceMax, query_.reads_existing);
     if (subscribed) {
       known_->subscribed = wanted;
     } else {
@@ -206,6 +206,7 @@ class Receiver {
                       Delivery& delivery, Round& round) {
     using enum client::OffsetRun::Kind;
     const std::int32_t partition = data.partition_index;
+    skipped_count_ += data.skipped_count;
     if (data.error_code != wire::ErrorCode::kNone) {
       client::Error error =
           client::refusal(name_of(partition), data.error_code, data.error_message);
@@ -265,16 +266,28 @@ class Receiver {
       std::ignore = co_await kafka_.pause({});
       turn_end = clock.now() + kTimePerTurn;
     }
-    out.append("],\"lock_ms\":").append(std::to_string(delivery.lock_ms)).append("}\n");
-    co_return http::Response{.body = std::move(out)};
+    out.append("],\"lock_ms\":").append(std::to_string(delivery.lock_ms));
+    co_return finish_response(std::move(out));
   }
 
-  static http::Response empty_response(const Round& round) {
+  http::Response empty_response(const Round& round) const {
     std::string out = "{\"records\":[]";
     const char* before = ",\"unavailable\":[";
     for (const std::int32_t partition : round.unavailable)
       out.append(std::exchange(before, ",")).append(std::to_string(partition));
-    return {.body = out.append(round.unavailable.empty() ? "}\n" : "]}\n")};
+    if (!round.unavailable.empty()) out += ']';
+    return finish_response(std::move(out));
+  }
+
+  http::Response finish_response(std::string out) const {
+    if (skipped_count_ > 0) {
+      out.append(",\"skipped\":").append(std::to_string(skipped_count_));
+      out +=
+          ",\"warning\":\"The group is new to this topic, and has skipped records that existed "
+          "already. `moldau group seek` moves it back. A new group gets them with from=earliest.\"";
+    }
+    out += "}\n";
+    return {.body = std::move(out)};
   }
 
   static std::vector<std::int32_t>::iterator at_turn(std::vector<std::int32_t>& items,
@@ -294,6 +307,7 @@ class Receiver {
   const std::shared_ptr<KnownQueue> known_;
   client::Queue queue_;
   std::optional<std::int32_t> first_leader_;  // The watch has seen a record there.
+  std::int64_t skipped_count_ = 0;
 };
 
 }  // namespace

@@ -23,6 +23,7 @@ const queues = {
     await tab.hasColumn("Consumer groups", "Name", ["workers"]);
     await tab.follow("workers");
     await tab.sees("1 record cannot be archived");
+    await tab.sees("Oldest record");
     await tab.hasColumn("Offsets", "Delayed", ["1"]);
     await tab.follow("In flight");
     await tab.hasColumn("Records in flight", "State", ["Archiving", "Delayed", "Acquired"]);

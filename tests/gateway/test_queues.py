@@ -7,6 +7,7 @@ import json
 import signal
 import subprocess
 import threading
+import time
 import urllib.parse
 from collections.abc import Iterator
 from typing import Any
@@ -92,7 +93,10 @@ def long_polls(stack: Stack) -> None:
     topic = new_topic(stack.gateway, stack.commands, "queue-waits", 3)
     topic.post("before the group")
     queue = Queue(stack.gateway, topic.name, "queue-waits")
-    equal(queue.receive(), {"records": []}, "what a new group receives")
+    first = queue.receive()
+    equal((first["records"], first["skipped"]), ([], 1), "what a new group receives")
+    check("from=earliest" in first["warning"] and "share group skips" in stack.node.whole_log(), "the warnings")
+    equal(queue.receive(), {"records": []}, "the second response")
     count = 24
     with concurrent.futures.ThreadPoolExecutor(count) as pool:
         waits = [pool.submit(queue.take, 1) for _ in range(count)]
@@ -120,8 +124,81 @@ def expired_locks(stack: Stack) -> None:
     topic, queue = new_queue(stack.gateway, stack.commands, "queue-expiry")
     topic.post("slow")
     (first,) = queue.take(1, lock="1s")
-    equal(deliveries(queue.take(1)), [("slow", 2)], "the delivery after the lock has expired")
+    equal(deliveries(again := queue.take(1)), [("slow", 2)], "the delivery after the lock has expired")
     says(queue.settle("renew", first, status=409), "INVALID_RECORD_STATE")
+    queue.settle("reject", *again)
+    queue.settle("renew", first, status=409)
+
+
+def described(commands: Commands, group: str) -> Any:
+    """Warnings can follow the JSON."""
+    (facts,), _ = json.JSONDecoder().raw_decode(commands.run("group", "describe", group, "--json"))
+    return facts
+
+
+def growing_topics(stack: Stack) -> None:
+    """The group has default configs, and no worker asks while its topic changes."""
+    commands, name = stack.commands, "queue-growth"
+    topic, queue = new_topic(stack.gateway, commands, name), Queue(stack.gateway, name, name)
+    topic.post("existing")
+    queue.settle("acknowledge", *queue.take(1, **{"from": "earliest"}))
+
+    def delivers_all(values: str) -> None:
+        topic.add(*({"value": value, "partition": number} for number, value in enumerate(values)))
+        until_equal("the lag", WITHIN, lambda: described(commands, name)["total_lag"], len(values), every=0.02)
+        equal(deliveries(queue.take(len(values))), [(value, 1) for value in values], "the records")
+
+    stack.gateway.call("POST", f"/console/api/topics/{name}/partitions", {"count": 4})
+    topic.await_partitions(4)
+    delivers_all("abcd")
+    delete_topic(topic, commands)
+    new_topic(stack.gateway, commands, name, 2)
+    delivers_all("ef")
+
+
+def delays(stack: Stack) -> None:
+    topic, queue = new_queue(stack.gateway, stack.commands, "queue-delays", 1, "share.partition.max.record.locks=100",
+                             "moldau.share.delivery.delay.max.ms=3600000")
+
+    def in_flight() -> Any:
+        return described(stack.commands, queue.group)["partitions"][0]["in_flight"]
+
+    two_hours_ago = int(time.time() - 7200) * 1000
+    topic.add({"value": "slow", "timestamp": two_hours_ago})
+    topic.add({"value": "later", "headers": {"moldau-delay-ms": "3600000"}}, *({"value": "job"} for _ in range(300)))
+    queue.settle("release", *queue.take(1), delay="50ms")
+    until("the delay ends", WITHIN, lambda: in_flight()["ranges"][0]["state"] == "available", every=0.02)
+    equal(deliveries(slow := queue.take(1)), [("slow", 2)], "the record after its delay")
+    queue.settle("release", *slow, delay="2h")
+    for route, query in ("acknowledge", {}), ("acknowledge", {}), ("release", {"delay": "1h"}):
+        equal(deliveries(records := queue.take(98)), [("job", 1)] * 98, "the records behind the delayed ones")
+        queue.settle(route, *records, status=200, **query)
+    equal(queue.receive(), {"records": []}, "a receive while 100 records are delayed")
+    page = stack.gateway.call("GET", f"/console/api/groups/{queue.group}")
+    check(page["oldest_age_ms"] >= 7_200_000 and "100 delayed" in page["stall"], page)
+    check(page["stall"] in stack.commands.run("group", "describe", queue.group), "the command names the cause")
+    stack.commands.run("topic", "delete-records", topic.name, "--before", "302", "--yes")
+    equal(in_flight()["removed"], 106, "the removed records")
+
+
+def rolling_restart(stack: Stack) -> None:
+    cluster = Cluster(stack.new_folder(), stack.binaries, brokers=3, controllers=1)
+    cluster.start()
+    commands = Commands(str(stack.binaries), cluster.bootstrap)
+    with running(stack.new_gateway(cluster.bootstrap)) as gateway:
+        topic, queue = new_queue(gateway, commands, "jobs", 3)
+        topic.add(*({"value": value, "partition": number % 3} for number, value in enumerate("abcd")))
+        *held, delayed = queue.take(4, lock="6h")
+        queue.settle("release", delayed, delay="1h")
+        for broker in cluster.brokers:
+            broker.restart()
+            until("the cluster is healthy", WITHIN, functools.partial(is_healthy, commands))
+            until_equal("a receive while all records are held or delayed", WITHIN, queue.receive, {"records": []})
+            equal(queue.settle("renew", *held, lock="6h")["lock_ms"], 21_600_000, "the renewed locks")
+        queue.settle("acknowledge", *held)
+        facts = described(commands, "jobs")
+        equal((facts["total_lag"], facts["partitions"][0]["in_flight"]["delayed"]), (1, 1), "what is left")
+    cluster.stop_cleanly()
 
 
 def refusals(stack: Stack) -> None:
@@ -249,9 +326,11 @@ def run_queues(suite: Suite, stack: Stack) -> None:
         tests += [("Apache Kafka is refused clearly", in_front_of_kafka)]
     else:
         tests += [("each outcome works at any gateway", outcomes), ("long polls share the records", long_polls),
-                  ("refusals name their cause", refusals), ("the caller's ACLs decide", permissions)]
+                  ("refusals name their cause", refusals), ("the caller's ACLs decide", permissions),
+                  ("added partitions and a recreated topic skip nothing", growing_topics),
+                  ("delayed records stop a partition only at its limit", delays)]
     if stack.long and not stack.is_kafka:
-        tests += [("an expired lock is lost", expired_locks)]
+        tests += [("an expired lock is lost", expired_locks), ("locks outlast a rolling restart", rolling_restart)]
         suite.run("queues: workers outlast killed brokers", functools.partial(killed_brokers, stack))
     for name, test in tests:
         suite.run(f"queues: {name}", functools.partial(test, stack))

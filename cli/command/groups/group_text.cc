@@ -22,6 +22,9 @@ Json window_json(const admin::ShareWindow* window) {
   json["available"] = window->counts.available;
   json["archiving"] = window->counts.archiving;
   json["dead_letter_error"] = or_null(window->dead_letter_error);
+  json["full"] = window->is_full;
+  json["oldest_age_ms"] = or_null(window->oldest_age_ms);
+  json["removed"] = window->removed_count;
   Json& ranges = json["ranges"] = Json::array();
   for (const admin::InFlightRange& range : window->ranges)
     admin::add_range_json(range, ranges.emplace_back());
@@ -174,6 +177,11 @@ void add_queue_facts(const GroupReport& report, Facts& head) {
     head.add("In flight", fmt::format("{} acquired, {} delayed", human_count(total->acquired),
                                       human_count(total->delayed)));
   }
+  if (const auto age_ms = report.windows.oldest_age_ms())
+    head.add("Oldest record", human_duration(std::chrono::seconds(*age_ms / 1000)) + " old");
+  if (const auto stall = report.windows.stall()) head.add("Stalled", *stall);
+  if (const std::int64_t count = report.windows.removed_count(); count > 0)
+    head.add("Removed", counted(count, "unfinished record") + ", by retention or a deletion");
   if (const auto& letters = report.dead_letters) {
     head.add("Dead letters", letters->remaining
                                  ? fmt::format("{} to redrive in topic {}",

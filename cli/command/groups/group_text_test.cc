@@ -38,6 +38,18 @@ TEST(GroupText, ShowsWhoHoldsWhichRecords) {
   EXPECT_EQ(report.windows.held_by_members().at("m1"), 3);
 }
 
+TEST(GroupText, ShowsTheOldestRecordAndTheCauseOfAStall) {
+  GroupReport report{.group = {.name = "workers", .type = "share"}};
+  auto& windows = report.windows.partitions;
+  windows[{"jobs", 0}] = {.oldest_age_ms = 40'000, .removed_count = 3};
+  windows[{"jobs", 1}] = {.counts = {.delayed = 100}, .is_full = true, .oldest_age_ms = 2'000};
+  windows[{"jobs", 2}] = {.is_full = true, .removed_count = 4};
+  const std::string text = without_padding(group_text(report, {}, false));
+  EXPECT_THAT(text, HasSubstr("Oldest record 40 s old\nStalled partition jobs-1 has reached"));
+  EXPECT_THAT(text, HasSubstr("100 delayed, 0 available and 0 archiving records (2 partitions"));
+  EXPECT_THAT(text, HasSubstr("Removed 7 unfinished records"));
+}
+
 TEST(GroupText, ShowsTasksAndTopology) {
   GroupReport report{.group = {.name = "app", .type = "streams"}};
   report.group.topology.push_back({"0", {"orders"}, {}, {"app-totals-changelog"}});

@@ -133,9 +133,9 @@ void check_queue_options(const ConsumeOptions& options) {
   const auto refuse = [&](std::string_view option, std::string hint) {
     throw usage_failure(fmt::format("{} cannot be combined with --queue", option), std::move(hint));
   };
-  if (!options.offsets.empty() || !options.from.empty()) {
-    refuse(options.from.empty() ? "--offset" : "--from",
-           "`moldau group seek` sets where a share group starts");
+  if (!options.offsets.empty() || (!options.from.empty() && options.from != "beginning")) {
+    refuse(options.offsets.empty() ? "--from " + options.from : "--offset",
+           "a new share group takes --from beginning, and `moldau group seek` moves any other");
   }
   if (!options.to.empty()) refuse("--to", "stop with --count or --exit-at-end");
   if (options.no_commit) refuse("--no-commit", "to only look at the records, leave out --group");
@@ -160,7 +160,7 @@ void consume(const ConsumeOptions& options, Context& context) {
     } else {
       const DelayedSigpipe until_the_group_is_left;
       if (options.queue) {
-        consume_queue(options.group, options.exit_at_end, selection, printer, context);
+        consume_queue(options, selection, printer, context);
       } else {
         GroupConsumer(options, span, selection, printer, context).run();
       }

@@ -1,13 +1,22 @@
 #include "cli/command/records/consume_queue.h"
 
+#include <fmt/format.h>
+
 #include <chrono>
 #include <cstdio>
+#include <memory>
+#include <string>
 #include <tuple>
+#include <vector>
 
 #include "cli/client/cluster.h"
 #include "cli/client/interrupt.h"
 #include "cli/command/topics/topic_lookup.h"
+#include "common/admin/configs.h"
+#include "common/admin/share_groups.h"
 #include "common/cli/table.h"
+#include "common/client/offsets.h"
+#include "common/client/share/queue_calls.h"
 #include "common/client/share/share_consumer.h"
 
 namespace cli {
@@ -26,20 +35,82 @@ void print_from_queue(client::ShareConsumer& consumer, Printer& printer, Context
   Cluster::value_of(read);
 }
 
+// Counts the records of the partitions in which the group has not started yet.
+std::int64_t count_unstarted(Cluster& cluster, const client::TopicInfo& topic,
+                             const admin::GroupOffsets& offsets) {
+  std::vector<std::size_t> unstarted;
+  for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+    const auto found = offsets.find({topic.name, static_cast<std::int32_t>(i)});
+    if (found == offsets.end() ||
+        (found->second.error == wire::ErrorCode::kNone && !found->second.committed)) {
+      unstarted.push_back(i);
+    }
+  }
+  if (unstarted.empty()) return 0;
+  const auto starts =
+      cluster.run(client::list_offsets_leniently(cluster.client(), topic, client::kEarliest));
+  const auto ends =
+      cluster.run(client::list_offsets_leniently(cluster.client(), topic, client::kLatest));
+  std::int64_t count = 0;
+  for (const std::size_t i : unstarted) {
+    if (const auto start = starts[i], end = ends[i]; start && end) count += *end - *start;
+  }
+  return count;
+}
+
+// The consumer reports the errors that matter, so this reports none.
+void warn_of_skipped(const std::string& group, const std::vector<client::TopicInfo>& topics,
+                     Context& context) {
+  Cluster& cluster = context.cluster();
+  const auto offsets = cluster.run(admin::fetch_start_offsets(cluster.client(), group));
+  if (!offsets) return;
+  std::int64_t count = 0;
+  for (const client::TopicInfo& topic : topics) count += count_unstarted(cluster, topic, *offsets);
+  if (count == 0) return;
+  const auto configs = cluster.run(admin::describe_configs(
+      cluster.client(), {admin::ConfigResource::Kind::kGroup, group}, {"share.auto.offset.reset"}));
+  const bool is_known = configs && configs->size() == 1;
+  if (is_known && configs->front().value != "latest") return;
+  context.remark(
+      fmt::format("warning: group {} starts at the end and skips {}{}", escape_control(group),
+                  counted(count, "existing record"),
+                  is_known ? "" : ", unless its share.auto.offset.reset says otherwise"));
+  context.remark("hint: `moldau group seek` moves it back, and a new group takes --from beginning");
+}
+
+// The group would wait for a topic that does not exist, so that is an error here.
+void prepare_queues(const ConsumeOptions& options, const std::vector<std::string>& names,
+                    Context& context) {
+  std::vector<client::TopicInfo> topics;
+  topics.reserve(names.size());
+  for (const std::string& name : names) topics.push_back(find_topic(context, name));
+  if (options.from.empty()) return warn_of_skipped(options.group, topics, context);
+  client::Client& kafka = context.cluster().client();
+  for (const client::TopicInfo& topic : topics) {
+    const client::Queue queue{options.group, std::make_shared<client::TopicInfo>(topic)};
+    Cluster::value_of(context.cluster().run(kafka.retry(kafka.deadline(), [&](base::Instant until) {
+      return client::try_subscribe(kafka, queue, until, /*reads_existing=*/true);
+    })));
+  }
+}
+
 }  // namespace
 
-void consume_queue(const std::string& group, bool exits_when_drained, TopicSelection& selection,
-                   Printer& printer, Context& context) {
-  // The group would wait for a topic that does not exist.
-  for (const std::string& name : selection.topics()) std::ignore = find_topic(context, name);
+void consume_queue(const ConsumeOptions& options, TopicSelection& selection, Printer& printer,
+                   Context& context) {
+  prepare_queues(options, selection.topics(), context);
   Cluster& cluster = context.cluster();
   client::ShareConsumer consumer(
-      cluster.client(), group, selection.topics(),
+      cluster.client(), options.group, selection.topics(),
       [&](const std::string& text) { context.remark("warning: " + escape_control(text)); });
   try {
-    while (!interrupted() && !printer.enough() && !(exits_when_drained && consumer.is_drained())) {
-      if (!exits_when_drained && !selection.find_new().empty())
+    while (!interrupted() && !printer.enough() && !(options.exit_at_end && consumer.is_drained())) {
+      if (const auto found =
+              options.exit_at_end ? std::vector<std::string>() : selection.find_new();
+          !found.empty()) {
+        prepare_queues(options, found, context);
         consumer.subscribe(selection.topics());
+      }
       print_from_queue(consumer, printer, context);
     }
   } catch (const Interrupted&) {

@@ -21,8 +21,10 @@ enum class Acknowledgement : std::int8_t {
   kReject,
   kRenew,
   // Nobody has seen the record, so it is available at once and this delivery does not count. Only
-  // Moldau's own API has this type.
+  // Moldau's own API has this type and the next two.
   kUnsent,
+  kReleaseAfterDelay,
+  kRejectWithReason,
 };
 
 // Both ends are included, as in the protocol.

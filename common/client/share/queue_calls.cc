@@ -18,16 +18,17 @@ namespace {
 // A leader that is silent for this long is given up. By default it answers within 5 s even if it
 // cannot write the group's state.
 constexpr std::chrono::seconds kQueueCallTimeout{8};
+constexpr std::int16_t kReadsExistingSince = 1;
 
 // The state of one call of acknowledge().
 class Acknowledger {
  public:
   Acknowledger(Client& client, Queue queue, std::vector<HeldRange> ranges,
-               std::chrono::milliseconds lock)
+               AcknowledgeDetails details)
       : client_(client),
         queue_(std::move(queue)),
         ranges_(std::move(ranges)),
-        lock_(lock),
+        details_(std::move(details)),
         open_(ranges_.size()) {
     done_.results.resize(ranges_.size());
     std::iota(open_.begin(), open_.end(), std::size_t{0});
@@ -91,8 +92,10 @@ class Acknowledger {
     wire::MoldauShareAcknowledgeRequest request{
         .group_id = queue_.group,
         .holder_id = ranges_[call.indexes.front()].holder,
-        .lock_duration_ms = static_cast<std::int32_t>(lock_.count()),
+        .lock_duration_ms = static_cast<std::int32_t>(details_.lock.count()),
         .topics = {{.topic_id = queue_.topic->id}}};
+    request.delay_ms = static_cast<std::int32_t>(details_.delay.count());
+    request.reason = details_.reason;
     auto& partitions = request.topics.front().partitions;
     for (const std::size_t index : call.indexes) {
       const HeldRange& range = ranges_[index];
@@ -161,7 +164,7 @@ class Acknowledger {
   Client& client_;
   Queue queue_;
   const std::vector<HeldRange> ranges_;
-  const std::chrono::milliseconds lock_;
+  const AcknowledgeDetails details_;
   std::vector<std::size_t> open_;  // The next attempt sends these ranges.
   std::optional<Error> failure_;   // It is a retriable error of the current attempt.
   Acknowledged done_;
@@ -169,14 +172,17 @@ class Acknowledger {
 
 }  // namespace
 
-io::Task<Try<void>> try_subscribe(Client& client, Queue queue, base::Instant until) {
+io::Task<Try<void>> try_subscribe(Client& client, Queue queue, base::Instant until,
+                                  bool reads_existing) {
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - client.now());
   wire::MoldauShareSubscribeRequest request{.group_id = queue.group,
                                             .topic_name = queue.topic->name,
-                                            .timeout_ms = Client::leave_time_to_answer(left)};
+                                            .timeout_ms = Client::leave_time_to_answer(left),
+                                            .reads_existing = reads_existing};
+  const Versions versions{.min = reads_existing ? kReadsExistingSince : std::int16_t{0}};
   const Target coordinator = Target::coordinator(queue.group);
   const auto reply = co_await client.try_call<wire::MoldauShareSubscribeResponse>(
-      coordinator, std::move(request), until, {}, Lane::kGroup);
+      coordinator, std::move(request), until, versions, Lane::kGroup);
   if (!reply) co_return std::unexpected(reply.error());
   if (reply->body.error_code == wire::ErrorCode::kNone) co_return Try<void>();
   const bool is_about_topic = reply->body.error_code == wire::ErrorCode::kUnknownTopicOrPartition ||
@@ -206,8 +212,8 @@ io::Task<Try<Reply<wire::MoldauShareReceiveResponse>>> try_receive(Client& clien
 }
 
 io::Task<Acknowledged> acknowledge(Client& client, Queue queue, std::vector<HeldRange> ranges,
-                                   std::chrono::milliseconds lock, base::Instant until) {
-  Acknowledger acknowledger(client, std::move(queue), std::move(ranges), lock);
+                                   AcknowledgeDetails details, base::Instant until) {
+  Acknowledger acknowledger(client, std::move(queue), std::move(ranges), std::move(details));
   co_return co_await acknowledger.run(until);
 }
 

@@ -23,7 +23,9 @@ struct Queue {
 };
 
 // Creates the group if necessary, and waits until it has state for all partitions of the topic.
-io::Task<Try<void>> try_subscribe(Client& client, Queue queue, base::Instant until);
+// With `reads_existing`, those that are new to the group start at their beginning.
+io::Task<Try<void>> try_subscribe(Client& client, Queue queue, base::Instant until,
+                                  bool reads_existing = false);
 
 struct QueueReceive {
   std::int32_t leader = -1;
@@ -46,13 +48,19 @@ struct HeldRange {
   std::int64_t last = 0;
   Acknowledgement type = Acknowledgement::kAccept;
 };
+// Each member is for one type of acknowledgement.
+struct AcknowledgeDetails {
+  std::chrono::milliseconds lock{0};  // Zero means the group's duration.
+  std::chrono::milliseconds delay{0};
+  std::string reason;
+};
 struct Acknowledged {
   std::vector<Try<void>> results;     // There is one for each range.
   std::chrono::milliseconds lock{0};  // Renewed locks last so long.
 };
 // Acknowledges the ranges, and follows their leaders until `until`. Each range succeeds or fails
-// alone. Ranges of one holder must not overlap. `lock` is for renewals, as in QueueReceive.
+// alone. Ranges of one holder must not overlap.
 io::Task<Acknowledged> acknowledge(Client& client, Queue queue, std::vector<HeldRange> ranges,
-                                   std::chrono::milliseconds lock, base::Instant until);
+                                   AcknowledgeDetails details, base::Instant until);
 
 }  // namespace client

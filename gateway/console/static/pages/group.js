@@ -10,7 +10,7 @@ import { button, changeButton, empty, later, link, muted, notice, pageHead, refr
   warningsOf } from "../lib/widgets.js";
 import { configList } from "./configs.js";
 import { groupStatus, hostOf, lagOf, offsetLink } from "./groups.js";
-import { blockedNotice, inFlightList, queueFigures, redriveButton } from "./queue.js";
+import { inFlightList, queueFigures, queueNotices, redriveButton } from "./queue.js";
 
 /** @import { Column } from "../lib/table.js" */
 /** @import { View } from "../lib/view.js" */
@@ -24,7 +24,7 @@ import { blockedNotice, inFlightList, queueFigures, redriveButton } from "./queu
  *   partitions_with_unknown_lag: number, members: Member[], topics: {topic: string}[], warnings: string[],
  *   topology?: Subtopology[], in_flight?: {acquired: number, delayed: number, archiving: number} | null,
  *   dead_letters?: {topic: string, remaining: number | null, has_progress: boolean | null} | null,
- *   dead_letter_error?: string | null}} Group
+ *   dead_letter_error?: string | null, stall?: string | null, oldest_age_ms?: number | null, removed?: number}} Group
  * @typedef {{topic: string, partition: number, committed_offset: number | null, end_offset: number | null,
  *   lag: number | null, client_id: string | null, host: string | null, acquired?: number,
  *   delayed?: number}} Position
@@ -266,7 +266,7 @@ export async function show(view) {
       ],
     }),
     warningsOf(group),
-    blockedNotice(group),
+    ...queueNotices(group),
     stats([
       ["Lag", number(group.lag)],
       ...(isShare ? queueFigures(group) : []),

@@ -16,7 +16,7 @@ import { hostOf, offsetLink } from "./groups.js";
  *   delivery_count: number, member_id: string | null, client_id: string, host: string,
  *   remaining_ms: number | null}} Range
  * @typedef {{ends: object[], originals: number, copies: number, skipped: number, reasons: string[], remaining: number,
- *   error: string | null}} Redriven
+ *   unverified_copies: number, error: string | null}} Redriven
  */
 
 /** @type {Record<string, import("../lib/widgets.js").Tone>} */
@@ -75,11 +75,15 @@ function redrive({ name, dead_letters: letters }) {
         sent += done.originals + done.copies;
         skipped += done.skipped;
         reasons.push(...done.reasons);
+        if (done.unverified_copies > 0) {
+          reasons.push(`for ${count(done.unverified_copies, "dead letter")} of Kafka or an earlier release, ` +
+            "the original is gone, so its headers and whether it was aborted are unknown");
+        }
         fill(report, h("p", {}, `Sent: ${number(sent)}. Skipped: ${number(skipped)}. Left: ${number(remaining)}.`),
           reasons.slice(0, REASONS_MAX).map((text) => notice("warning", `${text[0].toUpperCase()}${text.slice(1)}.`)));
         if (done.error) throw new Error(done.error);
       }
-      if (skipped === 0 || !form.isConnected) return `The redrive sent ${count(sent, "record")}.`;
+      if (reasons.length === 0 || !form.isConnected) return `The redrive sent ${count(sent, "record")}.`;
       // The dialog stays open, so that the reasons can be read.
       submit.remove();
       form.closest("dialog")?.addEventListener("close", () => refresh());
@@ -93,12 +97,16 @@ export const redriveButton = (group) =>
   group.dead_letters && changeButton("Redrive", () => redrive(group), { icon: "refresh" });
 
 /** @param {Group} group */
-export const blockedNotice = ({ dead_letter_error: error, in_flight: counts }) => error && counts &&
-  notice("bad", `${count(counts.archiving, "record")} cannot be archived, because ${error}`);
+export const queueNotices = ({ dead_letter_error: error, in_flight: counts, stall, removed = 0 }) => [
+  error && counts && notice("bad", `${count(counts.archiving, "record")} cannot be archived, because ${error}`),
+  stall && notice("warning", `New records are waiting, because ${stall}.`),
+  removed > 0 && notice("bad", `Retention or a deletion has removed ${count(removed, "unfinished record")}.`),
+];
 
 /** @param {Group} group @returns {[string, Child][]} */
-export function queueFigures({ in_flight: counts, dead_letters: letters }) {
+export function queueFigures({ in_flight: counts, dead_letters: letters, oldest_age_ms: age = null }) {
   return [
+    ["Oldest record", age === null ? number(null) : duration(age)],
     ["Acquired", number(counts?.acquired)],
     ["Delayed", number(counts?.delayed)],
     ["Dead letters", letters ? link(letters.remaining === null ? letters.topic : number(letters.remaining),

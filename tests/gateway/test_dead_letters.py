@@ -1,0 +1,144 @@
+"""The dead letters of records that workers reject over HTTP, and their redrive."""
+
+import functools
+from typing import Any
+
+from harness import deps
+from harness.checks import check, equal
+from harness.suite import Suite
+from harness.wait import until, until_equal
+from security.secured_node import acl
+
+from gateway.records_client import WITHIN, Topic, new_topic, run_script
+from gateway.stack import Stack
+from gateway.test_queues import Queue, described, new_queue
+
+NAME = "errors.deadletterqueue.topic.name"
+COPY = "errors.deadletterqueue.copy.record.enable"
+PRINCIPAL = "moldau.share.dead.letter.principal"
+ACCEPTS = "-c", "errors.deadletterqueue.group.enable=true"
+
+# It writes one transaction for each further argument. Its start aborts the one that an earlier run has left open.
+TRANSACTIONS = """
+import sys, confluent_kafka
+producer = confluent_kafka.Producer({"bootstrap.servers": sys.argv[1], "transactional.id": sys.argv[2],
+                                     "retry.backoff.ms": 10})
+producer.init_transactions(60)
+for value in sys.argv[3:]:
+    producer.begin_transaction()
+    producer.produce(sys.argv[2], value)
+    assert producer.flush(60) == 0
+    if value != "open":
+        getattr(producer, value + "_transaction")(60)
+"""
+
+
+def queue_with_letters(stack: Stack, name: str, copies: bool) -> tuple[Topic, Queue, Topic]:
+    topic, queue = new_queue(stack.gateway, stack.commands, name, 1, f"{NAME}=dlq.{name}", f"{COPY}={copies}")
+    return topic, queue, new_topic(stack.gateway, stack.commands, f"dlq.{name}", 1, *ACCEPTS)
+
+
+def await_letters(topic: Topic, count: int) -> list[Any]:
+    until_equal("the number of dead letters", WITHIN, lambda: len(topic.records()), count, every=0.02)
+    return topic.records()
+
+
+def headers_of(record: Any) -> dict[str, str]:
+    return {header["key"]: header["value"] for header in record["headers"]}
+
+
+def whole_copies(stack: Stack) -> None:
+    topic, queue, letters = queue_with_letters(stack, "letters-whole", True)
+    large, headers = "x" * 1_600_000, {"trace": "7", "__dlq.errors.offset": "99"}
+    stack.commands.run("produce", topic.name, "-z", "gzip", "-H", "moldau-delay-ms=1",
+                       *(f"-H{name}={value}" for name, value in headers.items()), lines=large + "\n")
+    queue.settle("reject", *queue.take(1), reason="The invoice is missing.")
+    (letter,) = await_letters(letters, 1)
+    equal([headers_of(letter)[name] for name in ("__dlq.errors.message", "__dlq.errors.offset", "trace")],
+          ["The invoice is missing.", "0", "7"], "the dead letter's headers")
+    stack.commands.run("topic", "delete-records", topic.name, "--before", "1", "--yes")
+    check("warning" not in stack.commands.run("group", "redrive", queue.group, "--yes"), "the copy is complete")
+    (again,) = queue.take(1)
+    equal((again["value"] == large, headers_of(again)), (True, headers), "the redriven record")
+
+
+def aborted_records(stack: Stack, copies: bool) -> None:
+    topic, queue, letters = queue_with_letters(stack, f"letters-aborted-{copies}", copies)
+    write = functools.partial(run_script, deps.python(), TRANSACTIONS, stack.node.bootstrap, topic.name)
+    redrive = functools.partial(stack.commands.run, "group", "redrive", queue.group, "--yes", code=1)
+    write("abort", "commit", "open")
+    queue.settle("reject", *queue.take(3))
+    await_letters(letters, 2 if copies else 3)
+    if not copies:
+        check("an open transaction" in redrive(), "the redrive waits for the outcome")
+    write()
+    await_letters(letters, 3)
+    until_equal("the last marker", WITHIN,
+                lambda: described(stack.commands, queue.group)["partitions"][0]["log_end_offset"], 6, every=0.02)
+    if copies:
+        stack.commands.run("topic", "delete-records", topic.name, "--before", "6", "--yes")
+    equal(redrive().count("belongs to an aborted transaction"), 2, "the warnings of the redrive")
+    equal(topic.values(), ["commit"] * (1 if copies else 2), "the committed records")
+
+
+def circles(stack: Stack) -> None:
+    """Each group's dead letters go to the next group's topic, and those of the last to the first."""
+    for names in ["dlq.self"], ["dlq.ping", "dlq.pong"]:
+        topics = [new_topic(stack.gateway, stack.commands, name, 1, *ACCEPTS) for name in names]
+        for name, following in zip(names, names[1:] + names[:1], strict=True):
+            stack.commands.run("config", "set", "group", name, f"{NAME}={following}")
+        topics[0].post("job")
+        for name in *names, names[0]:
+            queue = Queue(stack.gateway, name, name)
+            queue.settle("reject", *queue.take(1, **{"from": "earliest"}))
+        until_equal("the lag", WITHIN, functools.partial(lag_of, stack, names[0]), 0, every=0.02)
+        equal(sum(len(topic.records()) for topic in topics), len(names) + 1, "the job and its dead letters")
+
+
+def lag_of(stack: Stack, group: str) -> Any:
+    return described(stack.commands, group)["total_lag"]
+
+
+def permissions(stack: Stack) -> None:
+    secured, user, group = stack.secured, "letters-user", "letters-acl"
+    alice, commands = secured.user("alice"), secured.commands
+    secured.node.add_users(user)
+    secured.node.allow(acl(user, "AlterConfigs", "group", group), acl(user, "Write", "topic", "dlq.own"))
+    letters = new_topic(alice, commands, "dlq.own", 1, *ACCEPTS)
+    peer = secured.node.authenticate(user)
+
+    def configure(api: str, configs: dict[str, str], **operation: int) -> Any:
+        entries = [{"Name": name, "Value": value, **operation} for name, value in configs.items()]
+        resource = {"ResourceType": 32, "ResourceName": group, "Configs": entries}
+        return peer.ask(api, 1, Resources=[resource])["Responses"][0]["ErrorCode"]
+
+    def reject_in(name: str) -> None:
+        """The group begins to read the topic only now."""
+        new_topic(alice, commands, name).post(name)
+        queue = Queue(alice, name, group)
+        queue.settle("reject", *queue.take(1, **{"from": "earliest"}))
+        until("the dead letter is blocked", WITHIN,
+              lambda: f"lacks Read on topic {name}" in commands.run("group", "describe", group), every=0.02)
+
+    for api in "AlterConfigs", "IncrementalAlterConfigs":
+        equal(configure(api, {NAME: "dlq.foreign"}), 29, f"the error of {api} without Write")
+    equal(configure("AlterConfigs", {NAME: "dlq.own", COPY: "true", PRINCIPAL: "User:alice from ::1"}), 0, "the error")
+    reject_in("letters-first")
+    equal(letters.values(), [], "the copies without Read")
+    secured.node.allow(acl(user, "Read", "topic", "letters-first"))
+    await_letters(letters, 1)
+    equal(configure("IncrementalAlterConfigs", {PRINCIPAL: ""}, ConfigOperation=1), 0, "the error of a deletion")
+    reject_in("letters-second")
+    equal(letters.values(), ["letters-first"], "the copies of one readable topic")
+    commands.run("config", "set", "group", group, f"{NAME}=dlq.own")
+    await_letters(letters, 2)
+
+
+def run_dead_letters(suite: Suite, stack: Stack) -> None:
+    if stack.is_kafka:
+        return
+    suite.run("dead letters: a copy has the reason, the headers and a large value", lambda: whole_copies(stack))
+    suite.run("dead letters: aborted originals are not redriven", lambda: aborted_records(stack, False))
+    suite.run("dead letters: aborted copies are not redriven", lambda: aborted_records(stack, True))
+    suite.run("dead letters: they do not go round in circles", lambda: circles(stack))
+    suite.run("dead letters: the ACLs of whoever configured them apply", lambda: permissions(stack))
