@@ -58,8 +58,8 @@ def lag(values):
             for partition, each in enumerate((values, " ".join(["NaN"] * 60)))]
 
 
-def blocked(records: int) -> tuple[str, str]:
-    return (f'moldau_share_dead_letters_blocked{{{NODE},group="workers",topic="jobs"}}', f"{records}x60")
+def queue(metric: str, values: str, more: str = "") -> tuple[str, str]:
+    return (f'moldau_share_{metric}{{{NODE},group="workers",topic="jobs"{more}}}', values)
 
 
 def groups(state: str, count: int) -> tuple[str, str]:
@@ -140,7 +140,13 @@ FIRES = {
                                  [node("moldau_group_shards_loading", "0x60"), node("moldau_txn_shards_loading", "0x60")]),
     "MoldauCoordinatorFull": ([node("moldau_coordinator_limit_refusals_total", "0 0 3x58")], 2,
                               [node("moldau_coordinator_limit_refusals_total", "3x60")]),
-    "MoldauDeadLettersBlocked": ([blocked(3)], 5, [blocked(0)]),
+    "MoldauQueueRecordsOld": ([queue("oldest_record_age_seconds", "4000+60x60")], 15,
+                              [queue("oldest_record_age_seconds", "NaN 300x59")]),
+    "MoldauQueueStalled": ([queue("windows_full", "1x60")], 15, [queue("windows_full", "1x10 0x50")]),
+    # The series begins with its first drop.
+    "MoldauQueueRecordsDropped": ([queue("records_dropped_total", "_x15 1x45", ',cause="removed"')], 15,
+                                  [queue("records_dropped_total", "3x60", ',cause="removed"')]),
+    "MoldauDeadLettersBlocked": ([queue("dead_letters_blocked", "3x60")], 5, [queue("dead_letters_blocked", "0x60")]),
     "MoldauShareStateFailing": ([node("moldau_share_write_failures_total", "0+6x60")], 6,
                                 [node("moldau_share_write_failures_total", "0 0 9 9x57")]),
     "MoldauStreamsGroupNotReady": ([groups("NotReady", 1)], 15, [groups("NotReady", 0), groups("Stable", 4)]),

@@ -283,6 +283,35 @@ groups:
           description: "A coordinator's partition has reached moldau.coordinator.partition.max.bytes. The broker's log names it."
           runbook: docs/operations/alerts.md#moldaucoordinatorfull
           runbook_url: docs/operations/alerts.md#moldaucoordinatorfull
+      - alert: MoldauQueueRecordsOld
+        expr: max by (namespace, moldau_cluster, group, topic) (moldau_share_oldest_record_age_seconds > 3600)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The oldest record of group {{ $labels.group }} in {{ $labels.topic }} is {{ $value | humanizeDuration }} old"
+          description: "The workers are missing or too slow, or a record is held or delayed. Run `moldau group describe` with --in-flight."
+          runbook: docs/operations/alerts.md#moldauqueuerecordsold
+          runbook_url: docs/operations/alerts.md#moldauqueuerecordsold
+      - alert: MoldauQueueStalled
+        expr: sum by (namespace, moldau_cluster, group, topic) (moldau_share_windows_full) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} has too many unfinished records in {{ $value }} partitions of {{ $labels.topic }}"
+          description: "These partitions deliver a new record only when another is finished. `moldau group describe` shows the cause."
+          runbook: docs/operations/alerts.md#moldauqueuestalled
+          runbook_url: docs/operations/alerts.md#moldauqueuestalled
+      - alert: MoldauQueueRecordsDropped
+        expr: >-
+          sum by (namespace, moldau_cluster, group, topic, cause) (
+            (moldau_share_records_dropped_total > 0 unless moldau_share_records_dropped_total offset 10m)
+            or increase(moldau_share_records_dropped_total[10m]) > 0)
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} has given up records of {{ $labels.topic }} ({{ $labels.cause }})"
+          description: "No worker has finished them. If the group has dead letters for them, `moldau group redrive` sends them again."
+          runbook: docs/operations/alerts.md#moldauqueuerecordsdropped
+          runbook_url: docs/operations/alerts.md#moldauqueuerecordsdropped
       - alert: MoldauDeadLettersBlocked
         expr: sum by (namespace, moldau_cluster, group, topic) (moldau_share_dead_letters_blocked) > 0
         for: 5m
