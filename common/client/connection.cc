@@ -21,13 +21,14 @@ constexpr std::int32_t kTlsAlertStart = 0x1503;
 // gone. Each callback keeps the Connection alive, because its owner may drop it from within.
 class Connection::Handler final : public io::TlsClientHandler {
  public:
-  explicit Handler(std::weak_ptr<Connection> owner) : owner_(std::move(owner)) {}
+  explicit Handler(const std::shared_ptr<Connection>& owner)
+      : owner_(owner), stream_number_(owner->stream_number_) {}
 
   std::size_t on_data(base::MutableBytes in) override {
     const auto owner = owner_.lock();
     std::size_t used = 0;
     wanted_ = 0;
-    while (owner != nullptr && !owner->is_broken()) {
+    while (serves(owner.get())) {
       const auto rest = in.subspan(used);
       const auto frame = wire::parse_frame(rest, owner->options_->response_bytes_max);
       if (frame.state == wire::FrameState::kIncomplete) {
@@ -51,11 +52,16 @@ class Connection::Handler final : public io::TlsClientHandler {
   void on_tls_failed(const io::TlsError& error) override { tls_error_ = error; }
   void on_closed(const std::string& error) override {
     const auto owner = owner_.lock();
-    if (owner != nullptr && !owner->is_broken()) owner->on_closed(error, tls_error_);
+    if (serves(owner.get())) owner->on_closed(error, tls_error_);
   }
 
  private:
+  bool serves(const Connection* owner) const {
+    return owner != nullptr && !owner->is_broken() && owner->stream_number_ == stream_number_;
+  }
+
   const std::weak_ptr<Connection> owner_;
+  const std::uint64_t stream_number_;
   std::size_t wanted_ = 0;
   std::optional<io::TlsError> tls_error_;
 };
@@ -67,6 +73,21 @@ Connection::Connection(io::Executor& executor, io::Net& net, io::Address address
 void Connection::open(std::optional<base::Instant> deadline) {
   open_by_ = deadline;
   watch(deadline);
+  connect();
+}
+
+bool Connection::has_stale_credentials() const {
+  return options_->latest_credentials && options_->latest_credentials() != credentials_;
+}
+
+void Connection::connect() {
+  ++stream_number_;
+  if (const auto stream = std::exchange(stream_, nullptr)) stream->close();
+  if (state_ == State::kRenewing) renewal_ = Renewal::kOnNewSocket;
+  uses_tls_ = false;
+  renew_at_.reset();
+  credentials_ = options_->latest_credentials ? options_->latest_credentials()
+                                              : SharedCredentials(options_, &options_->credentials);
   net_.connect(address_,
                [weak = weak_from_this()](io::IoResult<std::shared_ptr<io::Connection>> made)
                    -> std::shared_ptr<io::ConnectionHandler> {
@@ -80,10 +101,15 @@ void Connection::open(std::optional<base::Instant> deadline) {
                    self->fail(std::move(error));
                    return nullptr;
                  }
+                 // The network's TLS changes with the credentials, and the two must match.
+                 if (self->has_stale_credentials()) {
+                   self->connect();
+                   return nullptr;
+                 }
                  self->stream_ = std::move(*made);
-                 self->state_ = State::kNegotiating;
+                 if (self->is_opening()) self->state_ = State::kNegotiating;
                  self->ask_versions(self->options_->software_name.empty() ? 0 : 4, false);
-                 return std::make_shared<Handler>(weak);
+                 return std::make_shared<Handler>(self);
                });
 }
 
@@ -120,11 +146,19 @@ void Connection::submit(Request request) {
   CHECK(is_open());
   ++submitted_count_;
   watch(request.call.deadline);
-  if (state_ == State::kOpen && (!renew_at_ || executor_.now() < *renew_at_))
+  if (state_ == State::kOpen && (!renew_at_ || executor_.now() < *renew_at_) &&
+      !has_stale_credentials())
     return transmit(std::move(request));
   held_.push_back(std::move(request));
-  const bool starts_renewal = std::exchange(state_, State::kRenewing) == State::kOpen;
-  if (starts_renewal && in_flight_.empty()) authenticate();
+  state_ = State::kRenewing;
+  renew_if_drained();
+}
+
+void Connection::renew_if_drained() {
+  if (state_ != State::kRenewing || renewal_ != Renewal::kNotBegun || !in_flight_.empty()) return;
+  if (has_stale_credentials() || !*credentials_) return connect();
+  renewal_ = Renewal::kOnSameSocket;
+  authenticate();
 }
 
 void Connection::transmit(Request request) {
@@ -159,7 +193,7 @@ void Connection::on_frame(base::BytesView payload) {
   auto answer = std::move(in_flight_.front().call.answer);
   in_flight_.pop_front();
   answer(payload.subspan(in.offset()));
-  if (state_ == State::kRenewing && in_flight_.empty() && sasl_ == nullptr) authenticate();
+  renew_if_drained();
 }
 
 void Connection::on_bad_frame_size(std::int32_t size) {
@@ -220,7 +254,7 @@ void Connection::on_closed(const std::string& why, const std::optional<io::TlsEr
     }
   } else if (state_ == State::kNegotiating && !uses_tls_) {
     kind = kMayNeedTls;
-  } else if (!options_->credentials && submitted_count_ == 1 && !in_flight_.empty()) {
+  } else if (!*credentials_ && submitted_count_ == 1 && !in_flight_.empty()) {
     kind = kMayNeedAuthentication;
   }
   const std::string& reason = tls ? tls->what : why;

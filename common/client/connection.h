@@ -1,7 +1,7 @@
 // One connection to a broker. It frames requests, matches responses to them in order, asks which
 // versions the broker supports, and authenticates, again before the session expires (KIP-368). TLS
 // is a property of the io::Net that it is given. It lives on one executor, is held by a
-// std::shared_ptr, and is never reopened.
+// std::shared_ptr, and is never reopened once it is broken.
 //
 //   connecting --> negotiating --> authenticating --> open <--> renewing
 //   any state --failure, deadline, close()--> broken
@@ -41,6 +41,8 @@ struct Versions {
   std::int16_t max = INT16_MAX;
 };
 
+using SharedCredentials = std::shared_ptr<const std::optional<Credentials>>;
+
 struct ConnectionOptions {
   std::string client_id;
   // Without a software name the connection asks in version 0 of ApiVersions, which lists no
@@ -49,6 +51,10 @@ struct ConnectionOptions {
   std::string software_version;
   std::int32_t response_bytes_max = kResponseBytesMax;
   std::optional<Credentials> credentials;  // Without them, the connection does not use SASL.
+  // If this is set, it replaces `credentials`. When it returns another pointer, or the broker
+  // refuses to renew a session, the connection moves to a new socket between two requests, and
+  // none of them fails. Such a connection must send only requests that have a response.
+  std::function<SharedCredentials()> latest_credentials;
 };
 
 class Connection final : public std::enable_shared_from_this<Connection> {
@@ -127,6 +133,7 @@ class Connection final : public std::enable_shared_from_this<Connection> {
     kRenewing,  // New requests are held until the earlier ones are answered and SASL has finished.
     kBroken,
   };
+  enum class Renewal : std::uint8_t { kNotBegun, kOnSameSocket, kOnNewSocket };
   struct Request {
     Call call;
     std::int32_t correlation_id = 0;
@@ -143,6 +150,9 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   }
   std::size_t write_header(wire::Writer& out, const Call& call) const;
   Try<Request> finish_frame(wire::Writer& out, std::size_t start, Call call);
+  void connect();
+  bool has_stale_credentials() const;
+  void renew_if_drained();
   void submit(Request request);
   void transmit(Request request);
   void answer_flushed();
@@ -169,6 +179,9 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   const io::Address address_;
   const std::shared_ptr<const ConnectionOptions> options_;
   std::shared_ptr<io::Connection> stream_;
+  std::uint64_t stream_number_ = 0;  // Events of earlier streams are ignored.
+  SharedCredentials credentials_;    // The stream was opened with these.
+  Renewal renewal_ = Renewal::kNotBegun;
   State state_ = State::kConnecting;
   bool uses_tls_ = false;
   std::size_t arriving_bytes_ = 0;

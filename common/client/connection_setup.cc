@@ -62,8 +62,8 @@ void Connection::on_versions(base::BytesView body, std::int16_t version, bool is
     ask_versions(std::clamp<std::int16_t>(api == nullptr ? 0 : api->max_version, 0, version), true);
   } else if (code != wire::ErrorCode::kNone) {
     fail(refusal("broker " + address_.to_string(), code));
-  } else if (options_->credentials) {
-    state_ = State::kAuthenticating;
+  } else if (*credentials_) {
+    if (is_opening()) state_ = State::kAuthenticating;
     authenticate();
   } else {
     become_open();
@@ -131,14 +131,14 @@ void Connection::ask(const Message& message, Versions versions,
 
 void Connection::authenticate() {
   renew_at_.reset();
-  sasl_ = std::make_shared<SaslClient>(*options_->credentials);
+  sasl_ = std::make_shared<SaslClient>(**credentials_);
   // After version 0 of the handshake, tokens would travel outside of Kafka's requests.
-  ask(wire::SaslHandshakeRequest{std::string(name(options_->credentials->mechanism))}, {.min = 1},
+  ask(wire::SaslHandshakeRequest{(*credentials_)->mechanism_name()}, {.min = 1},
       &Connection::on_mechanisms);
 }
 
 void Connection::on_mechanisms(const wire::SaslHandshakeResponse& response) {
-  if (response.error_code == wire::ErrorCode::kNone) return send_token(sasl_->first());
+  if (response.error_code == wire::ErrorCode::kNone) return send_token(sasl_->first(address_.host));
   if (response.mechanisms.empty()) {
     return fail_authentication("the listener does not use SASL authentication",
                                "set security.protocol to SSL or PLAINTEXT");
@@ -146,9 +146,8 @@ void Connection::on_mechanisms(const wire::SaslHandshakeResponse& response) {
   std::string offered;
   for (const std::string& each : response.mechanisms)
     offered += (offered.empty() ? "" : ", ") + each;
-  fail_authentication(
-      "the listener does not support " + std::string(name(options_->credentials->mechanism)),
-      "set sasl.mechanism to one of " + offered);
+  fail_authentication("the listener does not support " + (*credentials_)->mechanism_name(),
+                      "set sasl.mechanism to one of " + offered);
 }
 
 void Connection::send_token(const Try<std::optional<std::string>>& token) {
@@ -160,7 +159,7 @@ void Connection::send_token(const Try<std::optional<std::string>>& token) {
 
 void Connection::on_token(const wire::SaslAuthenticateResponse& response) {
   if (response.error_code != wire::ErrorCode::kNone) {
-    const std::string& user = options_->credentials->user;
+    const std::string& user = (*credentials_)->user;
     const std::string subject = user.empty() ? "authentication" : "authentication of " + user;
     return fail_authentication(refusal(subject, response.error_code, response.error_message).what,
                                "the broker's log gives the reason");
@@ -179,6 +178,8 @@ void Connection::on_token(const wire::SaslAuthenticateResponse& response) {
 }
 
 void Connection::fail_authentication(std::string_view why, std::string hint) {
+  // A session cannot change its principal, which new temporary keys of AWS may do.
+  if (renewal_ == Renewal::kOnSameSocket && options_->latest_credentials) return connect();
   Error error = error_of(Error::Kind::kAuthentication, why);
   error.hint = std::move(hint);
   error.retriable = false;
@@ -196,6 +197,7 @@ void Connection::become_open() {
   }
   if (is_broken()) return;
   state_ = State::kOpen;
+  renewal_ = Renewal::kNotBegun;
   for (auto& each : std::exchange(settled_, {})) each();
 }
 

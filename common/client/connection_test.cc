@@ -93,6 +93,29 @@ TEST_F(ConnectionTest, AuthenticatesAgainOnTheSameConnection) {
   EXPECT_EQ(tokens.back(), std::string("\0alice\0secret", 13));
 }
 
+// Goal: no request fails when the credentials change, or when a session cannot be renewed. Method:
+// they change while a request is in flight, and the broker refuses the third token.
+TEST_F(ConnectionTest, MovesToANewSocketWithoutFailingRequests) {
+  require_sasl(auth::Mechanism::kOauthBearer, [this](const auto&) {
+    return tokens.size() == 3 || tokens.size() > 4 ? std::nullopt : std::optional<std::string>("");
+  });
+  auto latest = std::make_shared<std::optional<Credentials>>(options.connection.credentials);
+  options.connection.latest_credentials = [&] { return latest; };
+  ASSERT_TRUE(topic_once());
+  const auto first = start(kafka().try_topic("t", false, kafka().deadline()));
+  latest = std::make_shared<std::optional<Credentials>>(*latest);
+  (*latest)->extensions = {{"pool", "p"}};
+  EXPECT_TRUE(topic_once());
+  EXPECT_TRUE(first->value());
+  EXPECT_EQ(one.received, (std::vector{18, 17, 36, 3, 3, 18, 17, 36, 3}));
+  EXPECT_EQ(tokens.back(), "n,,\1auth=Bearer abc\1pool=p\1\1");
+  world.run_for(std::chrono::milliseconds(3100));
+  EXPECT_TRUE(topic_once());
+  EXPECT_EQ(one.connection_count, 3);
+  world.run_for(std::chrono::milliseconds(3100));
+  EXPECT_EQ(topic_once().error().kind, Error::Kind::kAuthentication);
+}
+
 // Goal: SCRAM checks the broker too. Method: a real server, which first forges its signature.
 TEST_F(ConnectionTest, ScramRefusesAWrongSignature) {
   auth::Credential stored{.mechanism = auth::Mechanism::kScramSha256, .salt = "salt"};
