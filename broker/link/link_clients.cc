@@ -35,12 +35,20 @@ std::vector<io::Address> own_address(const Node& node) {
 
 client::ConnectionOptions source_connection_options(const meta::Link& link,
                                                     const SourceSecurity& security) {
-  return {.client_id = "moldau-link-" + link.name,
-          // Only a client that names its software learns whether the source is Moldau.
-          .software_name = "moldau-link",
-          .software_version = std::to_string(base::kLevelMax),
-          .response_bytes_max = kSourceResponseBytesMax,
-          .credentials = security.credentials};
+  client::ConnectionOptions options{
+      .client_id = "moldau-link-" + link.name,
+      // Only a client that names its software learns whether the source is Moldau.
+      .software_name = "moldau-link",
+      .software_version = std::to_string(base::kLevelMax),
+      .response_bytes_max = kSourceResponseBytesMax,
+      .credentials = security.credentials};
+  if (security.latest) {
+    options.latest_credentials = [latest = security.latest] {
+      const SourceSecurityPtr present = latest();
+      return client::SharedCredentials(present, &present->credentials);
+    };
+  }
+  return options;
 }
 
 io::Net& local_client_net(Node& node) {

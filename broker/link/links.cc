@@ -8,6 +8,7 @@
 #include "broker/link/core/limits.h"
 #include "broker/link/fetch/mirror_set.h"
 #include "broker/link/in_process_net.h"
+#include "broker/link/replaceable_security.h"
 #include "broker/link/sync/link_sync.h"
 #include "broker/membership/controller_client.h"
 #include "broker/membership/registrar.h"
@@ -40,6 +41,8 @@ struct Links::Running {
   base::Instant load_at{};
   std::string error;           // It says why the credentials cannot be loaded.
   SourceSecurityPtr security;  // The parts exist while this does.
+  ReplaceableSecurity credentials;
+  std::shared_ptr<LinkClients> forwarder_clients;
   std::shared_ptr<Forwarder> forwarder;
   std::unique_ptr<MirrorSet> mirrors;
   std::unique_ptr<LinkSync> sync;
@@ -50,6 +53,9 @@ struct Links::Running {
     std::exchange(sync, nullptr)->stop();
     std::exchange(mirrors, nullptr)->stop();
     std::exchange(forwarder, nullptr)->stop();
+    forwarder_clients = nullptr;
+    // Connections that are still closing must not get the credentials of another source.
+    credentials = {};
   }
 };
 
@@ -64,6 +70,11 @@ Links::Links(Node& node, LoadSourceSecurity load, io::Net::Accept accept, base::
 }
 
 io::Net& Links::local_net() { return in_process_net_ ? *in_process_net_ : node_.reactors[0]->net; }
+
+std::shared_ptr<LinkClients> Links::shared_clients(const std::string& link) const {
+  const auto found = running_.find(link);
+  return found == running_.end() ? nullptr : found->second->forwarder_clients;
+}
 
 Links::~Links() = default;
 
@@ -115,9 +126,10 @@ void Links::follow_settings() {
     if (running->link == link) continue;
     const meta::Link before = std::exchange(running->link, link);
     if (before.source != link.source || before.credentials != link.credentials) {
-      running->stop_parts();
+      if (before.source != link.source) running->stop_parts();
       running->scope.spawn(load(*running));
-    } else if (before.bytes_per_second != link.bytes_per_second && running->security != nullptr) {
+    }
+    if (before.bytes_per_second != link.bytes_per_second && running->security != nullptr) {
       running->mirrors->stop();
       start_mirrors(*running);
     }
@@ -140,9 +152,10 @@ io::Task<void> Links::load(Running& running) {
     node_.diag.warn("link", "the credentials of a cluster link cannot be loaded",
                     {{"link", link.name}, {"error", error}});
   }
-  if (!loaded || (running.security && running.security->version == (*loaded)->version)) co_return;
-  running.stop_parts();
-  running.security = *loaded;
+  if (!loaded) co_return;
+  running.credentials.replace(*loaded);
+  if (running.security != nullptr) co_return;
+  running.security = running.credentials.view();
   start_parts(running);
 }
 
@@ -153,7 +166,8 @@ void Links::start_parts(Running& running) {
                                          random_.split("clients " + std::to_string(++starts_)),
                                          kSourceRequestTimeout);
   };
-  running.forwarder = std::make_shared<Forwarder>(node_, name, clients());
+  running.forwarder_clients = clients();
+  running.forwarder = std::make_shared<Forwarder>(node_, name, running.forwarder_clients);
   running.forwarder->on_image(*image_);
   running.sync = std::make_unique<LinkSync>(node_, name, clients(),
                                             random_.split("sync " + std::to_string(++starts_)),

@@ -40,6 +40,8 @@ class Links {
   void abandon();
   // Returns the network through which links reach this cluster.
   io::Net& local_net();
+  // Returns the clients of the link's forwarder, or null unless the link runs on this broker.
+  std::shared_ptr<LinkClients> shared_clients(const std::string& link) const;
 
   // Any thread may call the rest. The callbacks come on the home executor. Writes from one thread
   // keep their order.

@@ -23,6 +23,8 @@ struct SourceSecurity {
   std::optional<client::Credentials> credentials;
   // It changes when the files do. It is a hash, but it is not shown either.
   std::string version;
+  // ReplaceableSecurity sets this instead of the last two.
+  std::function<std::shared_ptr<const SourceSecurity>()> latest;
 };
 using SourceSecurityPtr = std::shared_ptr<const SourceSecurity>;
 

@@ -14,6 +14,7 @@
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/tiering.h"
 #include "common/config/number.h"
+#include "common/config/tier_config.h"
 #include "common/host/allocator.h"
 #include "common/host/descriptor_limit.h"
 #include "common/host/disk/timed_disk.h"
@@ -55,10 +56,20 @@ std::shared_ptr<io::Disk> disk_of_logs(const config::BrokerConfig& config) {
   return host::timed_disk(disk, file_systems, std::chrono::milliseconds(config.disk_timeout_ms));
 }
 
-LoadSourceSecurity source_security_loader(const std::string& directory, host::ReactorPool& pool) {
+LoadSourceSecurity source_security_loader(const config::BrokerConfig& config,
+                                          host::ReactorPool& pool, const io::Clock& clock,
+                                          base::Diag& diag) {
   std::vector<io::Net*> reactors(pool.size());
   for (std::size_t i = 0; i < pool.size(); ++i) reactors[i] = &pool[i];
-  return [credentials = std::make_shared<SourceCredentials>(directory, std::move(reactors))](
+  const SourceCredentials::Options options{
+      .directory = config.link_credentials_dir,
+      .reactors = std::move(reactors),
+      .aws_identity_hosts = config.link_aws_identity_hosts,
+      .cloud = {
+          .metadata_endpoint = config.tier->provider == "s3" ? config.tier->metadata_endpoint : "",
+          .environment = host::process_variable,
+          .make_client = host::make_http_client}};
+  return [credentials = std::make_shared<SourceCredentials>(options, clock, diag)](
              const meta::Link& link) { return credentials->load(link); };
 }
 
@@ -140,7 +151,7 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
             .secret = host::system_secret(),
             .token_keys = keyring_.token_keys,
             .set_threads = [this](const config::BrokerLayers& layers) { set_threads(layers); },
-            .load_source_security = source_security_loader(config_.link_credentials_dir, pool_),
+            .load_source_security = source_security_loader(config_, pool_, clock_, diag_),
             .object_store = object_store_.get()},
       config_);
   progress_timer_.on_fire([this] { log_progress(); });

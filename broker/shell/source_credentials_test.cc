@@ -8,6 +8,7 @@
 #include <fstream>
 #include <set>
 
+#include "common/host/system_clock.h"
 #include "common/host/tls/ca.h"
 
 namespace broker::shell {
@@ -36,11 +37,22 @@ class SourceCredentialsTest : public testing::Test {
   }
   std::expected<SourceSecurityPtr, std::string> load(const std::string& text) {
     write("old.properties", text);
-    return credentials.load({.source = {"Source.invalid:9092"}, .credentials = "old"});
+    return credentials.load(
+        {.source = {"Source.invalid:9092"}, .credentials = "old", .strict_credentials = is_strict});
   }
 
   const std::string directory = new_directory();
-  SourceCredentials credentials{directory, {}};
+  bool is_strict = false;
+  host::SystemClock clock;
+  base::SilentDiag diag;
+  SourceCredentials credentials{
+      {.directory = directory + "/",
+       .aws_identity_hosts = {"*.eu-west-1.invalid"},
+       .cloud = {.environment =
+                     [](std::string_view name) { return name.contains("ACCESS_KEY") ? "own" : ""; },
+                 .make_client = host::make_http_client}},
+      clock,
+      diag};
 };
 
 // Goal: a password of any characters arrives unchanged, and a token comes from its file.
@@ -112,6 +124,48 @@ TEST_F(SourceCredentialsTest, ExplainsErrorsWithoutSecrets) {
     EXPECT_THAT(error, testing::AllOf(HasSubstr(directory + "/old.properties"), HasSubstr(cause)));
     EXPECT_THAT(error, testing::AllOf(Not(HasSubstr("hunter2")), Not(HasSubstr("HUNTER2"))));
   }
+}
+
+// Goal: a secret goes only to listed addresses, and comes only from the directory. Links of earlier
+// releases keep their files.
+TEST_F(SourceCredentialsTest, ConfinesSecrets) {
+  const std::string outside = new_directory();
+  std::ofstream(outside + "/token") << "abc";
+  std::filesystem::create_symlink(outside + "/token", directory + "/token");
+  const std::string plain = "security.protocol=SASL_PLAINTEXT\nsasl.token.file=";
+  const std::string listed = "bootstrap.servers=source.invalid\n" + plain;
+  const std::pair<std::string, std::string> cases[] = {
+      {plain + "token", "bootstrap.servers is missing"},
+      {listed + outside + "/token", "is outside"},
+      {listed + "./.." + outside.substr(outside.rfind('/')) + "/token", "is outside"},
+      {listed + "old.properties", "a file of properties"}};
+  for (const auto& [text, cause] : cases) {
+    is_strict = false;
+    EXPECT_EQ(error_in(load(text)), "");
+    is_strict = true;
+    EXPECT_THAT(error_in(load(text)), HasSubstr(cause));
+  }
+  EXPECT_EQ(error_in(load(listed + "token")), "");
+  EXPECT_EQ(error_in(load(listed + directory + "/token")), "");
+  EXPECT_EQ(error_in(load("security.protocol=SSL")), "");
+  std::filesystem::remove_all(outside);
+}
+
+// Goal: the broker's own identity signs only for the hosts that its config lists.
+TEST_F(SourceCredentialsTest, ConfinesTheBrokersIdentity) {
+  const std::string iam = "bootstrap.servers=source.invalid\nsasl.mechanism=AWS_MSK_IAM\n";
+  const auto own = load(iam).value()->credentials->sign_for_msk;
+  EXPECT_THAT(own("b.eu-west-1.invalid").value(), testing::ContainsRegex("own/.*/eu-west-1/"));
+  EXPECT_FALSE(own("b.eu-west-2.invalid"));
+  SourceCredentials without_hosts({.directory = directory}, clock, diag);
+  EXPECT_THAT(error_in(without_hosts.load({.credentials = "old"})), HasSubstr("identity.hosts"));
+  const auto given =
+      load(iam + "sasl.aws.access.key.id=given\nsasl.aws.secret.access.key=b").value();
+  EXPECT_THAT(given->credentials->sign_for_msk("b.eu-west-2.invalid").value(), HasSubstr("given/"));
+  EXPECT_FALSE(given->credentials->sign_for_msk("b.invalid"));
+  for (const char* weaker :
+       {"security.protocol=SASL_PLAINTEXT", "ssl.endpoint.identification.algorithm="})
+    EXPECT_THAT(error_in(load(iam + weaker)), HasSubstr("verified host names"));
 }
 
 // Goal: a name cannot lead out of the directory.

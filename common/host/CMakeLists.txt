@@ -20,7 +20,7 @@ target_link_libraries(host PRIVATE PkgConfig::cpp_httplib PkgConfig::prometheus_
 
 moldau_library(host_s3
   SOURCES s3/blob_lister.cc s3/body_checksum.cc s3/credential_cache.cc s3/open_store.cc s3/route.cc s3/s3_operations.cc
-    s3/s3_store.cc s3/s3_transport.cc s3/s3_upload.cc s3/upload_protocol.cc
+    s3/renewed_credentials.cc s3/s3_store.cc s3/s3_transport.cc s3/s3_upload.cc s3/upload_protocol.cc
   DEPS config host s3)
 
 # Apart, so that programs of one process link no gRPC (docs/decisions/0009-grpc.md).

@@ -170,6 +170,8 @@ std::string CredentialSource::describe() const {
       return "the metadata service " + url;
     case Kind::kAzureKey:
       return file.empty() ? "the variable AZURE_STORAGE_KEY" : "the file " + file;
+    case Kind::kOauthClient:
+      return "the token endpoint " + io::HttpUrl::split(url).origin;
     case Kind::kAzureIdentity:
       return "the workload identity " + role + " at " + io::HttpUrl::split(url).origin;
   }
@@ -225,6 +227,14 @@ io::HttpRequest credentials_request(const CredentialSource& source, const std::s
     return {.url = source.url + "/computeMetadata/v1/instance/service-accounts/default/token",
             .headers = {{"Metadata-Flavor", "Google"}}};
   }
+  if (source.kind == SourceKind::kOauthClient) {
+    Query form{{"grant_type", "client_credentials"}};
+    if (!source.scope.empty()) form["scope"] = source.scope;
+    io::HttpRequest request = form_request(source.url, form);
+    request.headers.emplace_back("Authorization", token);
+    request.headers.emplace_back("Accept", "application/json");
+    return request;
+  }
   if (source.kind == SourceKind::kAzureIdentity) {
     return form_request(source.url, {{"grant_type", "client_credentials"},
                                      {"client_id", source.role},
@@ -275,11 +285,14 @@ std::optional<Credentials> parse_container_credentials(std::string_view json) {
   return found.is_usable() ? std::optional(found) : std::nullopt;
 }
 
-std::optional<Credentials> parse_access_token(std::string_view json, base::WallMs now) {
+std::optional<Credentials> parse_access_token(std::string_view json, base::WallMs now,
+                                              bool needs_lifetime) {
   const auto document = nlohmann::json::parse(json, nullptr, false);
   const std::string token = json_field(document, "access_token");
   const auto life = document.find("expires_in");
-  if (token.empty() || !is_word(token) || life == document.end()) return std::nullopt;
+  if (token.empty() || !is_word(token)) return std::nullopt;
+  if (life == document.end())
+    return needs_lifetime ? std::nullopt : std::optional(Credentials{.token = token});
   const auto seconds = life->is_number_unsigned() ? life->get<std::uint64_t>()
                                                   : parse_size(json_field(document, "expires_in"));
   if (!seconds) return std::nullopt;

@@ -45,6 +45,7 @@ struct CredentialSource {
     kGoogleMetadata,  // GKE Workload Identity, or the service account of an instance
     kAzureKey,
     kAzureIdentity,  // Microsoft Entra Workload ID
+    kOauthClient,    // a token endpoint that takes client credentials (RFC 6749, section 4.4)
   };
   Kind kind = Kind::kNone;
   std::string file;  // It has the access key, the profiles or the token, depending on the kind.
@@ -55,11 +56,16 @@ struct CredentialSource {
   std::string fallback_url;  // for kWebIdentity, if `url` issues no credentials
   std::string role;          // for kWebIdentity, or the client ID for kAzureIdentity
   std::string session;       // for kWebIdentity
-  std::string token;         // for kContainer without a file
+  std::string token;         // the header Authorization of kOauthClient, or of kContainer
   std::string advice;        // for kNone
+  std::string scope;         // for kOauthClient
 
   // Names the source in messages.
   std::string describe() const;
+  // Agents and metadata services identify their caller by its address, so they get no proxy.
+  bool may_use_proxy() const {
+    return kind == Kind::kWebIdentity || kind == Kind::kAzureIdentity || kind == Kind::kOauthClient;
+  }
 };
 
 struct CredentialOptions {
@@ -87,7 +93,8 @@ io::HttpRequest instance_role_request(const CredentialSource& source, std::strin
 // These return nothing unless the text has usable credentials.
 std::optional<Credentials> parse_profile(std::string_view text, std::string_view profile);
 std::optional<Credentials> parse_container_credentials(std::string_view json);
-std::optional<Credentials> parse_access_token(std::string_view json, base::WallMs now);
+std::optional<Credentials> parse_access_token(std::string_view json, base::WallMs now,
+                                              bool needs_lifetime = true);
 // Returns the printable reason in a token service's refusal, or an empty string.
 std::string parse_token_error(std::string_view text);
 

@@ -1,6 +1,7 @@
 #include "common/s3/signature.h"
 
 #include <array>
+#include <nlohmann/json.hpp>
 #include <string_view>
 
 #include "common/auth/crypto.h"
@@ -31,6 +32,16 @@ using SignedHeaders = std::map<std::string, std::string>;
 // This is the first version of the Blob API whose listings can carry every name.
 constexpr std::string_view kAzureVersion = "2021-02-12";
 
+std::string signature_v4(const std::string& canonical, const std::string& time,
+                         const std::string& scope, const Credentials& credentials) {
+  std::string key = "AWS4" + credentials.secret_key;
+  for (const std::string_view part : base::split(scope, '/'))
+    key = auth::hmac(auth::Hash::kSha256, key, part);
+  const std::string text =
+      "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + sha256_hex(canonical);
+  return lower_case_hex(auth::hmac(auth::Hash::kSha256, key, text));
+}
+
 void sign_for_s3(const Request& request, const BucketAddress& address,
                  const Credentials& credentials, base::WallMs now, SignedHeaders& headers) {
   const std::string time = format_signing_time(now);
@@ -52,14 +63,9 @@ void sign_for_s3(const Request& request, const BucketAddress& address,
   canonical += "\n" + names + "\n" + payload;
 
   const std::string scope = time.substr(0, 8) + "/" + address.region + "/s3/aws4_request";
-  std::string key = "AWS4" + credentials.secret_key;
-  for (const std::string_view part : base::split(scope, '/'))
-    key = auth::hmac(auth::Hash::kSha256, key, part);
-  const std::string text =
-      "AWS4-HMAC-SHA256\n" + time + "\n" + scope + "\n" + sha256_hex(canonical);
   headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + credentials.access_key + "/" + scope +
-                             ", SignedHeaders=" + names + ", Signature=" +
-                             lower_case_hex(auth::hmac(auth::Hash::kSha256, key, text));
+                             ", SignedHeaders=" + names +
+                             ", Signature=" + signature_v4(canonical, time, scope, credentials);
 }
 
 void sign_for_azure(const Request& request, const BucketAddress& address,
@@ -107,6 +113,27 @@ io::HttpRequest sign(const Request& request, const BucketAddress& address,
   }
   result.headers.assign(headers.begin(), headers.end());
   return result;
+}
+
+std::string sign_for_msk(const std::string& host, const std::string& region,
+                         const Credentials& credentials, base::WallMs now) {
+  const std::string time = format_signing_time(now);
+  const std::string scope = time.substr(0, 8) + "/" + region + "/kafka-cluster/aws4_request";
+  Query query{{"Action", "kafka-cluster:Connect"},
+              {"X-Amz-Algorithm", "AWS4-HMAC-SHA256"},
+              {"X-Amz-Credential", credentials.access_key + "/" + scope},
+              {"X-Amz-Date", time},
+              {"X-Amz-Expires", "900"},
+              {"X-Amz-SignedHeaders", "host"}};
+  if (!credentials.token.empty()) query["X-Amz-Security-Token"] = credentials.token;
+  const std::string canonical =
+      "GET\n/\n" + encode_query(query) + "\nhost:" + host + "\n\nhost\n" + sha256_hex("");
+  nlohmann::json message{{"version", "2020_10_22"},
+                         {"host", host},
+                         {"user-agent", "moldau"},
+                         {"x-amz-signature", signature_v4(canonical, time, scope, credentials)}};
+  for (const auto& [name, value] : query) message[base::to_lower(name)] = value;
+  return message.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 std::string format_checksum(std::uint32_t crc32c) {

@@ -28,6 +28,11 @@ struct Request {
 io::HttpRequest sign(const Request& request, const BucketAddress& address,
                      const Credentials& credentials, base::WallMs now);
 
+// Returns the message of the SASL mechanism AWS_MSK_IAM: the parts of a presigned URL, as JSON. It
+// is valid for 15 minutes, and only at `host`.
+std::string sign_for_msk(const std::string& host, const std::string& region,
+                         const Credentials& credentials, base::WallMs now);
+
 // Returns the value of the header x-amz-checksum-crc32c.
 std::string format_checksum(std::uint32_t crc32c);
 

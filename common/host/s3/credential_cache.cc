@@ -80,7 +80,8 @@ CredentialCache::Result CredentialCache::get() {
             "cannot get credentials from " + source_.describe() + ": " + fetched.error().cause;
       }
       if (has_valid() && !failure_) {
-        diag_.warn("s3", "the credentials cannot be renewed, so the old ones stay in use",
+        diag_.warn(source_.kind == CredentialKind::kOauthClient ? "link" : "s3",
+                   "the credentials cannot be renewed, so the old ones stay in use",
                    {{"error", fetched.error().cause}});
       }
       renew_at_ = fetched_at_ + (has_valid() ? kRenewalRetry : kRenewalPause);
@@ -121,6 +122,7 @@ CredentialCache::Result CredentialCache::fetch() const {
     case CredentialKind::kInstanceRole:
     case CredentialKind::kGoogleMetadata:
     case CredentialKind::kAzureIdentity:
+    case CredentialKind::kOauthClient:
       return fetch_from_server();
   }
   std::unreachable();
@@ -149,7 +151,8 @@ CredentialCache::Result CredentialCache::fetch_from_server() const {
              source_.kind == CredentialKind::kInstanceRole) {
     found = s3::parse_container_credentials(*body);
   } else {
-    found = s3::parse_access_token(*body, clock_.wall_ms());
+    found = s3::parse_access_token(*body, clock_.wall_ms(),
+                                   source_.kind != CredentialKind::kOauthClient);
   }
   if (!found) return no_credentials("its response contains no credentials");
   return *std::move(found);

@@ -285,12 +285,7 @@ void RealS3Store::add_metrics(Metrics& metrics) {
 
 void complete_s3_options(S3Options& options) {
   if (!options.make_client) options.make_client = make_http_client;
-  if (!options.environment) {
-    options.environment = [](const char* name) -> std::string {
-      const char* value = std::getenv(name);
-      return value == nullptr ? "" : value;
-    };
-  }
+  if (!options.environment) options.environment = process_variable;
   s3::BucketOptions& bucket = options.bucket;
   if (bucket.provider != s3::Provider::kS3) {
     if (bucket.region.empty()) bucket.region = "auto";
@@ -317,6 +312,11 @@ UploadChecksum choose_checksum(const s3::BucketAddress& address, base::Diag& dia
 }
 
 }  // namespace
+
+std::string process_variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
 
 std::expected<std::unique_ptr<S3Store>, std::string> make_s3_store(S3Options options,
                                                                    const io::Clock& clock,

@@ -22,6 +22,9 @@ namespace host {
 
 class Metrics;
 
+// This is the s3::Environment of the process.
+std::string process_variable(const char* name);
+
 enum class UploadChecksum : std::uint8_t { kAuto, kCrc32c, kMd5 };
 
 struct S3Options {

@@ -24,12 +24,6 @@ constexpr std::size_t kS3DocumentBytesMax = std::size_t{8} << 20U;
 
 bool is_success_status(int status) { return status >= 200 && status < 300; }
 
-// Agents and metadata services identify their caller by its address, so they get no proxy.
-std::string proxied_url_of(const s3::CredentialSource& source) {
-  using Kind = s3::CredentialSource::Kind;
-  return source.kind == Kind::kWebIdentity || source.kind == Kind::kAzureIdentity ? source.url : "";
-}
-
 }  // namespace
 
 S3Transport::S3Transport(S3Options options, s3::BucketAddress address, s3::CredentialSource source,
@@ -42,7 +36,7 @@ S3Transport::S3Transport(S3Options options, s3::BucketAddress address, s3::Crede
                      .keep_alive = kS3KeepAlive},
                     diag),
       // The token service may be a public one, or the bucket's own server.
-      token_route_(options_, proxied_url_of(source),
+      token_route_(options_, source.may_use_proxy() ? source.url : "",
                    {.tls = {.extra_ca_files = {options_.ca_file}}}, diag),
       credentials_(std::move(source), token_route_.make_client(), clock, diag),
       random_(system_seed()) {}
