@@ -5,8 +5,11 @@
 
 #include "broker/link/core/limits.h"
 #include "broker/link/core/link_preview.h"
+#include "broker/link/sync/acl_names.h"
 #include "common/admin/requests.h"
+#include "common/admin/tiers.h"
 #include "common/client/offsets.h"
+#include "common/config/tier_config.h"
 #include "common/meta/link_pattern.h"
 #include "common/wire/msg/describe_groups_request.h"
 #include "common/wire/msg/describe_groups_response.h"
@@ -69,7 +72,12 @@ struct PreviewState {
       topic.set_skipped_because(reply_text(is_new ? preview.held_because : each.plan.reason));
       topic.set_is_reversed(each.plan.action == TopicPlan::Action::kTakeOver);
       topic.set_discarded_records(each.discarded_records);
+      if (each.bytes) topic.set_bytes(*each.bytes);
+      topic.set_lacks_remote_bytes(each.is_tiered_there() && !each.has_remote_bytes);
+      topic.set_is_tiered_at_source(each.is_tiered_there());
+      topic.set_is_tiered_here(each.is_tiered_here(link, *image));
     }
+    for (const std::string& acl : preview.acls) out.add_acls(reply_text(acl));
     for (const std::string& group : preview.groups) out.add_groups(reply_text(group));
     out.set_acl_count(static_cast<std::int32_t>(preview.acl_count));
     for (const LinkPreview::Permission& each : preview.missing_permissions) {
@@ -198,6 +206,47 @@ io::Task<void> count_records_to_copy(const CheckCall& call, PreviewState& state)
              *first_error);
 }
 
+// Only Moldau tells what its bucket holds. A size stays unknown unless every leader gives it.
+io::Task<void> count_bytes_to_copy(const CheckCall& call, PreviewState& state) {
+  admin::Leaders leaders;
+  admin::PartitionSelection selection(std::in_place);
+  for (const PreviewFacts::Topic* topic : state.copied_topics()) {
+    for (std::int32_t index = 0; const ListedTopic::Partition& each : topic->listed.partitions) {
+      (*selection)[topic->listed.name].push_back(index);
+      leaders[{topic->listed.name, index++}] = each.leader;
+    }
+  }
+  if (leaders.empty()) co_return;
+  const auto disks =
+      co_await admin::describe_log_dirs(call.source(), state.listing.brokers, std::move(selection));
+  const admin::Tiers tiers = co_await admin::describe_tiers(call.source(), leaders);
+  const auto size_on_disk = [&](const client::TopicPartition& name) -> std::optional<std::int64_t> {
+    const auto found = disks.find(leaders.at(name));
+    if (found == disks.end() || !found->second) return std::nullopt;
+    for (const admin::Disk& disk : *found->second) {
+      if (disk.replicas.contains(name)) return disk.replicas.at(name);
+    }
+    return std::nullopt;
+  };
+  for (PreviewFacts::Topic* topic : state.copied_topics()) {
+    topic->bytes = 0;
+    topic->has_remote_bytes = true;
+    for (std::int32_t i = 0; topic->bytes && std::cmp_less(i, topic->listed.partitions.size());
+         ++i) {
+      const admin::PartitionTiers* tier = tiers.find({topic->listed.name, i});
+      if (tier != nullptr && tier->remote_bytes && tier->uncopied_bytes) {
+        PreviewOffsets::add(*topic->bytes, *tier->remote_bytes);
+        PreviewOffsets::add(*topic->bytes, *tier->uncopied_bytes);
+        continue;
+      }
+      topic->has_remote_bytes = false;
+      const auto size = size_on_disk({topic->listed.name, i});
+      PreviewOffsets::add(*topic->bytes, size.value_or(0));
+      if (!size) topic->bytes.reset();
+    }
+  }
+}
+
 // Every broker checks the permission before it says that it is not a group's coordinator.
 io::Task<void> read_groups_to_preview(const CheckCall& call, PreviewState& state) {
   if (call.link.groups.empty()) co_return;
@@ -228,7 +277,14 @@ io::Task<void> read_acls_to_preview(const CheckCall& call, PreviewState& state) 
   if (!call.link.acls) co_return;
   auto acls = co_await read_acls(call.source());
   if (acls) {
-    state.facts.acls = std::move(*acls);
+    if (!*acls) co_return;
+    SourceAcls source{.acls = std::move(**acls)};
+    const auto read =
+        co_await read_acl_names(call.source(), call.local(), call.link, state.image, &source);
+    state.facts.are_acls_unreadable = !read;
+    if (!read)
+      co_return state.warn("The groups and transactional IDs that the ACLs cover", read.error());
+    state.facts.acls = std::move(source);
   } else if (is_denied(acls.error())) {
     state.facts.are_acls_denied = true;
   } else {
@@ -245,6 +301,10 @@ std::string unreadable_source(const client::Error& error) {
 }  // namespace
 
 io::Task<std::string> preview_link(CheckCall call) {
+  if (call.link.tier_mirrors && !call.node.config.tier->has_bucket())
+    co_return failed_check(
+        wire::ErrorCode::kInvalidConfig,
+        "The mirrors cannot be tiered, because the brokers have no bucket. Set moldau.s3.bucket.");
   auto listing = co_await read_topics(call.source());
   if (!listing) co_return unreadable_source(listing.error());
   auto mirrors = co_await read_source_mirrors(call.source());
@@ -261,7 +321,7 @@ io::Task<std::string> preview_link(CheckCall call) {
   if (!co_await compute_aside(call, [state] { state->plan_topics(); })) co_return "";
   std::vector<io::Task<void>> reads;
   for (const auto read : {read_topic_permissions, read_configs_to_preview, count_records_to_copy,
-                          read_groups_to_preview, read_acls_to_preview}) {
+                          count_bytes_to_copy, read_groups_to_preview, read_acls_to_preview}) {
     reads.push_back(read(call, *state));
   }
   co_await admin::run_all(std::move(reads));

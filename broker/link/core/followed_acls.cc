@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/link/core/limits.h"
+#include "common/base/mutant.h"
 #include "common/meta/access.h"
 #include "common/meta/link_pattern.h"
 
@@ -69,12 +70,21 @@ bool can_overlap(std::string_view pattern, std::string_view prefix) {
   return head.starts_with(prefix) || (head.size() < pattern.size() && prefix.starts_with(head));
 }
 
-// The topics or the groups, as far as ACLs are concerned.
+// The topics, the groups or the transactional IDs, as far as ACLs are concerned.
 struct AclNamespace {
   const std::vector<std::string>* patterns = nullptr;
   const std::vector<std::string>* exclusions = nullptr;
   std::set<std::string> followed;  // The link follows these existing names.
   std::set<std::string> foreign;   // These are this cluster's own, or were promoted.
+  std::set<std::string, std::less<>>
+      foreign_prefixes;  // This cluster has ACLs of its own for these.
+
+  bool is_under_foreign_prefix(std::string_view name) const {
+    for (std::size_t size = 1; !foreign_prefixes.empty() && size <= name.size(); ++size) {
+      if (foreign_prefixes.contains(name.substr(0, size))) return true;
+    }
+    return false;
+  }
 };
 
 class AclSelection {
@@ -100,10 +110,15 @@ class AclSelection {
     const auto follow = [&](const std::string& group) {
       if (meta::follows_group(link, group)) groups_.followed.insert(group);
     };
-    if (acls_need_groups(link)) std::ranges::for_each(source.groups, follow);
+    std::ranges::for_each(source.groups, follow);
     for (const std::string& pattern : link.groups) {
       if (!pattern.contains('*')) follow(pattern);
     }
+    ids_.followed.insert(source.transactional_ids.begin(), source.transactional_ids.end());
+    if (MUTANT("link-acls-cover-own-groups")) return;
+    const std::set<auth::Acl> theirs(source.acls.begin(), source.acls.end());
+    find_own_names(auth::Resource::kGroup, source.groups_here, theirs, groups_);
+    find_own_names(auth::Resource::kTransactionalId, source.transactional_ids_here, theirs, ids_);
   }
 
   void add_topic_acl(const auth::Acl& acl) {
@@ -114,26 +129,100 @@ class AclSelection {
     }
   }
 
-  void add_group_acl(const auth::Acl& acl) {
-    if (!has_clients_at_source) return;
-    if (!is_single_name(acl)) return add_range(acl, groups_);
-    if (meta::follows_group(link_, acl.name)) acls.insert(acl);
+  // The ACL is for groups or for transactional IDs.
+  void add_client_acl(const auth::Acl& acl) {
+    const bool is_group = acl.resource == auth::Resource::kGroup;
+    const AclNamespace& names = is_group ? groups_ : ids_;
+    if (!has_clients_at_source || acls.size() > kFollowedAclsMax) return;
+    if (!is_single_name(acl)) {
+      add_range(acl, names);
+      keep_for_moved_clients(acl, names);
+    } else if (is_group && !meta::follows_group(link_, acl.name)) {
+      return;
+    } else if (!reaches_foreign(acl, names)) {
+      acls.insert(acl);
+    }
+    const auto overlaps = [&](const std::string& each) {
+      return can_overlap(each, prefix_of(acl));
+    };
+    if (!reaches_foreign(acl, names) || std::ranges::none_of(*names.patterns, overlaps)) return;
+    skipped.push_back({"acl", acl.to_string(),
+                       std::string("It covers ") + (is_group ? "groups" : "transactional IDs") +
+                           " of this cluster's own, so it applies here only to those that the "
+                           "source lists. To apply it to all, create it here."});
+  }
+
+  // A DENY that was narrowed must still override each ALLOW that is copied within its range.
+  void complete_denial(const auth::Acl& denial) {
+    if (is_single_name(denial) || acls.contains(denial)) return;
+    const bool is_for_all = denial.principal == auth::kEveryUser;
+    for (const std::string& principal : {denial.principal, std::string(auth::kEveryUser)}) {
+      auto each =
+          is_for_all ? acls.begin() : acls.lower_bound({.principal = principal, .host = ""});
+      for (; each != acls.end() && (is_for_all || each->principal == principal); ++each) {
+        if (each->permission != auth::Permission::kAllow || each->resource != denial.resource ||
+            !prefix_of(*each).starts_with(prefix_of(denial)) || acls.size() > kFollowedAclsMax)
+          continue;
+        auth::Acl narrowed = renamed_acl(denial, each->pattern, each->name);
+        if (!reaches_foreign(narrowed, names_of(denial.resource))) acls.insert(std::move(narrowed));
+      }
+    }
   }
 
   std::set<auth::Acl> acls;
+  std::vector<SkippedItem> skipped;
   // It is false once all topics are promoted. The source then has no say about groups and
   // producers.
   bool has_clients_at_source = true;
 
  private:
-  // A topic that is created here later falls under the ACLs that exist, like any other topic.
+  const AclNamespace& names_of(auth::Resource resource) const {
+    if (resource == auth::Resource::kTopic) return topics_;
+    return resource == auth::Resource::kGroup ? groups_ : ids_;
+  }
+
+  // An application that is not running may be known only by its ACLs.
+  void find_own_names(auth::Resource resource, const std::vector<std::string>& here,
+                      const std::set<auth::Acl>& theirs, AclNamespace& names) const {
+    names.foreign.insert(here.begin(), here.end());
+    for (const auto& each : image_.access()->acls) {
+      const auth::Acl& acl = each.key;
+      if (acl.resource != resource || acl.is_wildcard() || theirs.contains(acl) ||
+          acl.principal == kOperatorMarkerPrincipal || is_created_by(link_, image_, acl))
+        continue;
+      names.foreign.insert(acl.name);
+      if (!is_single_name(acl)) names.foreign_prefixes.insert(acl.name);
+    }
+    std::erase_if(names.foreign, [&](const std::string& name) {
+      return names.followed.contains(name) && !names.foreign_prefixes.contains(name);
+    });
+  }
+
+  // A name that is first used here later falls under the ACLs that exist, like any other.
+  bool reaches_foreign(const auth::Acl& acl, const AclNamespace& names) const {
+    if (is_created_by(link_, image_, acl)) return false;
+    if (&names != &topics_ && image_.access()->acls.find(acl) != nullptr) return false;
+    if (is_single_name(acl) && names.followed.contains(acl.name)) return false;
+    return names.is_under_foreign_prefix(prefix_of(acl)) ||
+           (is_single_name(acl) ? names.foreign.contains(acl.name)
+                                : has_name_with_prefix(names.foreign, prefix_of(acl)));
+  }
+
+  // The source forgets a group or an ID some time after its application has moved here.
+  void keep_for_moved_clients(const auth::Acl& acl, const AclNamespace& names) {
+    for (auto name = names.foreign.lower_bound(std::string(prefix_of(acl)));
+         name != names.foreign.end() && acl.covers(*name); ++name) {
+      if (&names == &groups_ && !meta::follows_group(link_, *name)) continue;
+      auth::Acl single = renamed_acl(acl, auth::Pattern::kLiteral, *name);
+      if (is_created_by(link_, image_, single)) acls.insert(std::move(single));
+    }
+  }
+
   bool may_add_range(const auth::Acl& acl, const AclNamespace& names) const {
     const auto overlaps = [&](const std::string& each) {
       return can_overlap(each, prefix_of(acl));
     };
-    if (std::ranges::any_of(*names.exclusions, overlaps)) return false;
-    return !has_name_with_prefix(names.foreign, prefix_of(acl)) ||
-           is_created_by(link_, image_, acl);
+    return std::ranges::none_of(*names.exclusions, overlaps) && !reaches_foreign(acl, names);
   }
 
   void add_range(const auth::Acl& acl, const AclNamespace& names) {
@@ -164,6 +253,9 @@ class AclSelection {
   const meta::Image& image_;
   AclNamespace topics_;
   AclNamespace groups_;
+  const std::vector<std::string> all_{"*"};
+  const std::vector<std::string> none_;
+  AclNamespace ids_{.patterns = &all_, .exclusions = &none_};
 };
 
 bool concerns(const auth::Acl& acl, auth::Operation operation) {
@@ -196,7 +288,7 @@ bool is_cluster_open(const meta::Image& image, const config::SecurityConfig& sec
 }
 
 void add_producer_acls(const std::vector<auth::Acl>& source, const std::set<std::string>& writers,
-                       bool takes_cluster_acls, std::set<auth::Acl>& acls) {
+                       bool takes_cluster_acls, AclSelection& selection) {
   if (writers.empty()) return;
   const bool has_everybody = writers.contains(std::string(auth::kEveryUser));
   for (auth::Acl acl : source) {
@@ -204,11 +296,11 @@ void add_producer_acls(const std::vector<auth::Acl>& source, const std::set<std:
     if (!has_everybody && acl.principal != auth::kEveryUser && !writers.contains(acl.principal))
       continue;
     if (acl.resource == auth::Resource::kTransactionalId) {
-      acls.insert(std::move(acl));
+      selection.add_client_acl(acl);
     } else if (acl.resource == auth::Resource::kCluster && takes_cluster_acls &&
                concerns(acl, auth::Operation::kIdempotentWrite)) {
       acl.operation = auth::Operation::kIdempotentWrite;
-      acls.insert(std::move(acl));
+      selection.acls.insert(std::move(acl));
     }
   }
 }
@@ -235,12 +327,16 @@ FollowedAcls followed_acls(const meta::Link& link, const meta::Image& image,
   AclSelection selection(link, image, source);
   for (const auth::Acl& acl : source.acls) {
     if (acl.resource == auth::Resource::kTopic) selection.add_topic_acl(acl);
-    if (acl.resource == auth::Resource::kGroup) selection.add_group_acl(acl);
+    if (acl.resource == auth::Resource::kGroup) selection.add_client_acl(acl);
     if (selection.acls.size() > kFollowedAclsMax) break;
   }
   if (selection.has_clients_at_source) {
     add_producer_acls(source.acls, writers_of(link, selection.acls),
-                      !is_cluster_open(image, security), selection.acls);
+                      !is_cluster_open(image, security), selection);
+  }
+  for (const auth::Acl& acl : source.acls) {
+    if (acl.permission == auth::Permission::kDeny && acl.resource != auth::Resource::kCluster)
+      selection.complete_denial(acl);
   }
   const auto skip_all = [&](std::string reason) {
     followed.is_complete = false;
@@ -253,6 +349,7 @@ FollowedAcls followed_acls(const meta::Link& link, const meta::Image& image,
   }
   if (!security.has_authorizer && !selection.acls.empty())
     return skip_all("The source has ACLs, but this cluster has no authorizer.");
+  followed.skipped = std::move(selection.skipped);
   std::erase_if(selection.acls, [&](const auth::Acl& acl) {
     auto why = acl.why_invalid();
     if (why) followed.skipped.push_back({"acl", acl.to_string(), std::move(*why)});

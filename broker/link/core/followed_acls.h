@@ -2,7 +2,8 @@
 //
 // A link must not open or close topics that it does not mirror. A prefixed or wildcard ACL is
 // therefore narrowed if it covers more than the link's patterns, a name that they exclude, a topic
-// of this cluster's own, or one that was promoted.
+// of this cluster's own, or one that was promoted. The same holds for this cluster's own groups
+// and transactional IDs: those that exist or have ACLs here, and that the source does not list.
 #pragma once
 
 #include <set>
@@ -20,8 +21,11 @@ struct SourceAcls {
   std::vector<auth::Acl> acls;
   // These are the source's topics whose plan is kCreate, kFollow or kTakeOver.
   std::set<std::string> topics;
-  // These are the source's groups. They are needed only if acls_need_groups() says so.
+  // read_acl_names() fills in the rest as far as it is needed. The first two are the source's.
   std::vector<std::string> groups;
+  std::vector<std::string> transactional_ids;
+  std::vector<std::string> groups_here;
+  std::vector<std::string> transactional_ids_here;
 };
 
 // Returns whether no ACL can express the link's groups, as with `*-eu` or with exclusions.

@@ -166,6 +166,25 @@ std::optional<std::string> why_wrong_source(const meta::Link& link, std::string_
          ", but the link belongs to the cluster " + link.source_cluster_id + ".";
 }
 
+bool is_compacted_at_source(const SourceConfigs& source) {
+  const auto policy = source.find("cleanup.policy");
+  return policy != source.end() && policy->second.value.contains("compact");
+}
+
+bool is_tiered_at_source(const SourceConfigs& source) {
+  constexpr std::array kKeys{"remote.storage.enable", "confluent.tier.enable",
+                             "redpanda.remote.write"};
+  return std::ranges::any_of(kKeys, [&](const char* key) {
+    const auto found = source.find(key);
+    return found != source.end() && found->second.value == "true";
+  });
+}
+
+bool starts_tiering(const meta::Link& link, const meta::Topic* here, const SourceConfigs& source) {
+  return link.tier_mirrors && !is_compacted_at_source(source) &&
+         (here == nullptr || !here->configs.contains("remote.storage.enable"));
+}
+
 meta::Configs topic_defaults(const config::BrokerConfig& config, const meta::Image& image) {
   // The dynamic values of single brokers are left out, so that every coordinator decides alike.
   const config::BrokerLayers layers{.cluster = &image.cluster_configs(),

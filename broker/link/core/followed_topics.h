@@ -83,6 +83,11 @@ struct SourceConfig {
 };
 using SourceConfigs = std::map<std::string, SourceConfig, std::less<>>;
 
+bool is_compacted_at_source(const SourceConfigs& source);
+bool is_tiered_at_source(const SourceConfigs& source);
+// Returns whether the link turns tiering on for this mirror. `here` is null for a new one.
+bool starts_tiering(const meta::Link& link, const meta::Topic* here, const SourceConfigs& source);
+
 // Returns the values that a topic without overrides has in this cluster.
 meta::Configs topic_defaults(const config::BrokerConfig& config, const meta::Image& image);
 

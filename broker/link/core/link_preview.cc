@@ -12,6 +12,9 @@ namespace {
 using auth::Operation;
 using auth::Resource;
 
+// A preview only counts the ACLs beyond this size.
+constexpr std::size_t kPreviewAclBytesMax = std::size_t{1} << 20U;
+
 class Previewer {
  public:
   Previewer(const meta::Link& link, const PreviewFacts& facts) : link_(link), facts_(facts) {
@@ -88,11 +91,32 @@ class Previewer {
     if (facts_.are_acls_denied) hold(kAclsAreDenied);
     if (facts_.are_acls_unreadable) hold("They could not be read.");
     if (!facts_.acls) return;
-    const FollowedAcls followed =
-        followed_acls(link_, image, security, {*facts_.acls, copied_topics_, facts_.groups});
+    SourceAcls source = *facts_.acls;
+    source.topics = copied_topics_;
+    const FollowedAcls followed = followed_acls(link_, image, security, source);
     if (!followed.is_complete) hold(followed.skipped.back().reason);
     preview_.acl_count = followed.acls.size();
+    std::size_t size = 0;
+    for (const auth::Acl& acl : followed.acls) {
+      size += preview_.acls.emplace_back(acl.to_string()).size();
+      if (size > kPreviewAclBytesMax) break;
+    }
     warn_of_skipped(followed.skipped);
+    if (image.link(link_.name) != nullptr || link_.reverse) return;
+    warn_of_shared("groups", preview_.groups, source.groups_here);
+    warn_of_shared("transactional IDs", source.transactional_ids, source.transactional_ids_here);
+  }
+
+  void look_at_tiers(const meta::Image& image) {
+    std::vector<std::string> names;
+    for (const PreviewFacts::Topic& topic : facts_.topics) {
+      if (topic.is_tiered_there() && !topic.is_tiered_here(link_, image))
+        names.push_back(topic.listed.name);
+    }
+    if (names.empty()) return;
+    warn("The source tiers " + first_of(names) +
+         ", but this cluster would keep all records on its disks. The option --tier-mirrors tiers "
+         "the mirrors that are not compacted.");
   }
 
   LinkPreview finish() {
@@ -103,6 +127,20 @@ class Previewer {
   }
 
  private:
+  static std::string first_of(const std::vector<std::string>& names) {
+    return "'" + names.front() + "'" +
+           (names.size() > 1 ? " and " + std::to_string(names.size() - 1) + " more" : "");
+  }
+
+  void warn_of_shared(const std::string& noun, std::vector<std::string> theirs,
+                      const std::vector<std::string>& here) {
+    const std::set<std::string> ours(here.begin(), here.end());
+    std::erase_if(theirs, [&](const std::string& name) { return !ours.contains(name); });
+    if (!theirs.empty())
+      warn("The source's ACLs would apply to the " + noun +
+           " that both clusters have: " + first_of(theirs) + ".");
+  }
+
   void look_at_pattern(Resource resource, const std::string& pattern,
                        const std::vector<std::string>& visible, bool is_denied) {
     const std::string noun = resource == Resource::kTopic ? "topic" : "group";
@@ -147,6 +185,12 @@ class Previewer {
 
 }  // namespace
 
+bool PreviewFacts::Topic::is_tiered_here(const meta::Link& link, const meta::Image& image) const {
+  const meta::Topic* here = image.topic(listed.name);
+  return (here != nullptr && here->is_tiered()) ||
+         (configs && starts_tiering(link, here, *configs));
+}
+
 std::string probe_name(const std::string& pattern) {
   std::string name;
   bool has_filled = false;
@@ -165,6 +209,7 @@ LinkPreview preview_of(const meta::Link& link, const meta::Image& image,
                        const PreviewFacts& facts) {
   Previewer previewer(link, facts);
   previewer.look_at_topics(defaults);
+  previewer.look_at_tiers(image);
   previewer.look_at_groups();
   previewer.look_at_acls(image, security);
   return previewer.finish();

@@ -24,6 +24,11 @@ struct PreviewFacts {
     bool are_configs_denied = false;
     std::int64_t records = 0;
     std::int64_t discarded_records = 0;
+    std::optional<std::int64_t> bytes;
+    bool has_remote_bytes = false;  // `bytes` includes what only the source's bucket has.
+
+    bool is_tiered_there() const { return configs && is_tiered_at_source(*configs); }
+    bool is_tiered_here(const meta::Link& link, const meta::Image& image) const;
   };
   bool is_before_kafka_2_8 = false;
   std::vector<Topic> topics;        // These are the ones whose plan is not kIgnore.
@@ -31,7 +36,7 @@ struct PreviewFacts {
   // The user may not describe these. They are listed names, or the probe_name() of a pattern.
   std::set<std::string> denied_topics;
   std::set<std::string> denied_groups;
-  std::optional<std::vector<auth::Acl>> acls;  // They are absent if they could not be read.
+  std::optional<SourceAcls> acls;  // They are absent if they could not be read.
   bool are_acls_denied = false;
   bool are_acls_unreadable = false;  // The source has answered with another error, or not at all.
   bool are_mirrors_denied = false;
@@ -52,6 +57,7 @@ struct LinkPreview {
   };
   std::vector<std::string> groups;
   std::size_t acl_count = 0;
+  std::vector<std::string> acls;  // The list is bounded.
   std::string held_because;  // If it is not empty, the link would create and take over no topic.
   std::vector<Permission> missing_permissions;
   std::vector<std::string> warnings;

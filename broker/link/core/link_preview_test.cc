@@ -16,6 +16,7 @@ TEST(LinkPreview, NamesWhatIsMissing) {
   const auto deny = [](PreviewFacts& facts, Operation operation) {
     *facts.topics[0].allowed ^= auth::bit(operation);
   };
+  const SourceConfigs tiered{{"remote.storage.enable", {"true", true}}};
   const std::pair<std::function<void(meta::Link&, PreviewFacts&)>, std::string> cases[] = {
       {[&](auto&, auto& f) { deny(f, Operation::kWrite); }, ""},
       {[&](auto& l, auto& f) { deny(f, Operation::kWrite), l.forward_writes = true; },
@@ -40,6 +41,10 @@ TEST(LinkPreview, NamesWhatIsMissing) {
       {[](auto&, auto& f) { f.are_acls_denied = true; }, "Describe Cluster kafka-cluster"},
       {[](auto&, auto& f) { f.are_mirrors_denied = true; }, ""},
       {[](auto& l, auto& f) { l.reverse = f.are_mirrors_denied = true; }, "Describe Cluster"},
+      {[&](auto&, auto& f) { f.topics[0].configs = tiered; }, "The source tiers 'orders'"},
+      {[&](auto& l, auto& f) { f.topics[0].configs = tiered, l.tier_mirrors = true; }, ""},
+      {[](auto&, auto& f) { f.acls = SourceAcls{.groups_here = {"billing"}}; },
+       "both clusters have: 'billing'"},
       {[](auto&, auto& f) { f.is_before_kafka_2_8 = true; }, "older than Apache Kafka 2.8"},
       {[](auto&, auto& f) { f.topics[0].listed.id = {}; }, "no topic IDs"},
       {[](auto&, auto& f) { f.topics[0].allowed.reset(); }, "Read and Write were not checked"},

@@ -5,7 +5,9 @@
 
 #include "broker/link/core/followed_acls.h"
 #include "broker/link/core/limits.h"
+#include "broker/link/sync/acl_names.h"
 #include "broker/link/sync/topic_pass.h"
+#include "common/base/return_if_error.h"
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
 #include "common/meta/link_pattern.h"
@@ -224,14 +226,12 @@ io::Task<client::Try<void>> TopicSync::follow_acls(Pass& pass) {
   if (!acls) co_return std::unexpected(std::move(acls.error()));
   if (!acls->has_value()) co_return client::Try<void>();
   SourceAcls source{.acls = std::move(**acls), .topics = pass.mirrored};
-  if (acls_need_groups(pass.link)) {
-    auto listing = co_await admin::list_groups(host_.source());
-    if (!listing) co_return std::unexpected(std::move(listing.error()));
-    if (!listing->errors.empty()) co_return std::unexpected(std::move(listing->errors.front()));
-    for (admin::ListedGroup& group : listing->groups)
-      source.groups.push_back(std::move(group.name));
-  }
-  const meta::ImagePtr image = host_.image_for(pass.link);
+  meta::ImagePtr image = host_.image_for(pass.link);
+  if (image == nullptr) co_return std::unexpected(client::cancelled());
+  if (host_.config().security->has_authorizer)
+    CO_RETURN_IF_ERROR(
+        co_await read_acl_names(host_.source(), host_.local(), pass.link, image, &source));
+  image = host_.image_for(pass.link);
   if (image == nullptr) co_return std::unexpected(client::cancelled());
   FollowedAcls followed = followed_acls(pass.link, *image, *host_.config().security, source);
   if (!followed.is_complete) pass.acl_obstacle = followed.skipped.back().reason;
@@ -338,6 +338,10 @@ void TopicSync::add_topic(Pass& pass, const meta::Image& image, const Wanted& wa
     // With this cluster's defaults, a compacted topic would lose its records after the promotion.
     return pass.on_topic_error(source.name, configs.error(), "DescribeConfigs");
   }
+  const bool enables_tiering = configs && starts_tiering(pass.link, here, *configs);
+  if (configs && is_mirrored && here->is_tiered() && is_compacted_at_source(*configs))
+    followed.skipped.push_back({"config", source.name + "/cleanup.policy",
+                                "The mirror is tiered, so it is not compacted."});
   skipped_configs_.erase(source.name);
   if (!followed.skipped.empty() && skipped_configs_.size() <= kReportedSkipsMax)
     skipped_configs_[source.name] = std::move(followed.skipped);
@@ -346,11 +350,12 @@ void TopicSync::add_topic(Pass& pass, const meta::Image& image, const Wanted& wa
   if (!offsets) return pass.on_topic_error(source.name, offsets.error(), "Describe");
   // A source that had no topic IDs gets them with an upgrade.
   if (is_mirrored && offsets->size() == here->partitions.size() && followed.configs == present &&
-      (source.id.is_zero() || source.id == here->mirror->source_topic_id)) {
+      !enables_tiering && (source.id.is_zero() || source.id == here->mirror->source_topic_id)) {
     return;
   }
   proto::SyncLinkRequest::Topic& topic = *request.add_topics();
   describe_source_topic(source, *offsets, followed.configs, topic);
+  topic.set_enables_tiering(enables_tiering);
   if (wanted.promoted != nullptr) {
     pass.taken_over.insert(source.name);
     meta::to_proto(here->id, topic.mutable_reversed_topic_id());

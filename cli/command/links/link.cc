@@ -43,6 +43,10 @@ Json link_preview_json(const proto::PreviewLinkReply& preview) {
     topics.push_back({{"name", each.name()},
                       {"partitions", each.partitions()},
                       {"records", each.records()},
+                      {"bytes", each.has_bytes() ? Json(each.bytes()) : Json()},
+                      {"lacks_remote_bytes", each.lacks_remote_bytes()},
+                      {"tiered_at_source", each.is_tiered_at_source()},
+                      {"tiered_here", each.is_tiered_here()},
                       {"skipped_because", is_skipped ? Json(each.skipped_because()) : Json()},
                       {"reversed", each.is_reversed()},
                       {"discarded_records", each.discarded_records()}});
@@ -59,6 +63,7 @@ Json link_preview_json(const proto::PreviewLinkReply& preview) {
           {"topics", std::move(topics)},
           {"groups", Texts(preview.groups().begin(), preview.groups().end())},
           {"acl_count", preview.acl_count()},
+          {"acls", Texts(preview.acls().begin(), preview.acls().end())},
           {"missing_permissions", std::move(missing)},
           {"warnings", Texts(preview.warnings().begin(), preview.warnings().end())}};
 }
@@ -80,7 +85,7 @@ bool needs_link_preview(const LinkChangeOptions& options) {
   if (options.no_check) return false;
   return options.dry_run || given.source || given.credentials || given.topics ||
          given.excluded_topics || given.groups || given.acls == true ||
-         given.forward_writes == true;
+         given.forward_writes == true || given.tier_mirrors == true;
 }
 
 // The link would exist, but copy nothing.
@@ -222,7 +227,11 @@ void add_link_setting_options(CLI::App& command, LinkChange kind, LinkSettingOpt
   CLI::Option* no_acls = add_switch("--no-acls", settings.acls, false, "Do not copy ACLs");
   CLI::Option* forward = add_switch("--forward-writes", settings.forward_writes, true,
                                     "Forward writes to the source until a topic is promoted");
+  CLI::Option* tier = add_switch("--tier-mirrors", settings.tier_mirrors, true,
+                                 "Turn tiered storage on for the mirrors that are not compacted");
   if (kind == LinkChange::kUpdate) {
+    add_switch("--no-tier-mirrors", settings.tier_mirrors, false, "Do not tier further mirrors")
+        ->excludes(tier);
     add_switch("--acls", settings.acls, true, "Copy ACLs")->excludes(no_acls);
     add_switch("--no-forward-writes", settings.forward_writes, false, "Refuse writes to mirrors")
         ->excludes(forward);

@@ -55,6 +55,7 @@ proto::LinkRecord with_options(proto::LinkRecord link, const LinkSettingOptions&
     throw usage_failure("--topics has no pattern", "--topics '*' mirrors all topics");
   if (options.acls) link.set_acls(*options.acls);
   if (options.forward_writes) link.set_forward_writes(*options.forward_writes);
+  if (options.tier_mirrors) link.set_tier_mirrors(*options.tier_mirrors);
   if (options.throttle) link.set_bytes_per_second(parse_throttle(*options.throttle));
   return link;
 }

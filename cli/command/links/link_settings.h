@@ -23,6 +23,7 @@ struct LinkSettingOptions {
   std::optional<bool> acls;
   std::optional<bool> forward_writes;
   std::optional<std::string> throttle;
+  std::optional<bool> tier_mirrors;
   friend bool operator==(const LinkSettingOptions&, const LinkSettingOptions&) = default;
 };
 

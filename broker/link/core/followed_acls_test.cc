@@ -1,0 +1,76 @@
+// Checks that copied ACLs leave this cluster's own groups and transactional IDs alone.
+#include "broker/link/core/followed_acls.h"
+
+#include <gmock/gmock.h>
+
+#include "broker/link/core/test_link_image.h"
+
+namespace broker {
+namespace {
+
+class OwnNamesTest : public testing::TestWithParam<auth::Resource> {
+ protected:
+  using Acls = std::set<auth::Acl>;
+
+  static auth::Acl allow(std::string name, const char* principal = "User:a") {
+    const bool is_prefix = name.size() > 1 && name.ends_with('*');
+    if (is_prefix) name.pop_back();
+    return {principal,
+            "*",
+            GetParam(),
+            name,
+            is_prefix ? auth::Pattern::kPrefixed : auth::Pattern::kLiteral,
+            auth::Operation::kAll};
+  }
+  static auth::Acl deny(const std::string& name) {
+    auth::Acl acl = allow(name);
+    acl.permission = auth::Permission::kDeny;
+    return acl;
+  }
+  FollowedAcls follow(const std::vector<auth::Acl>& acls) const {
+    config::SecurityConfig security;
+    security.has_authorizer = true;
+    return followed_acls(here.link, *here.image, security, {acls, {}, theirs, theirs, ours, ours});
+  }
+
+  TestLinkImage here;
+  std::vector<std::string> theirs{"shop"};
+  std::vector<std::string> ours{"shop", "payroll"};
+};
+INSTANTIATE_TEST_SUITE_P(Clients, OwnNamesTest,
+                         testing::Values(auth::Resource::kGroup, auth::Resource::kTransactionalId));
+
+// Goal: no ACL opens or closes a name that exists only here, and the status says so.
+TEST_P(OwnNamesTest, ProtectsWhatExistsOnlyHere) {
+  const auto followed = follow({allow("*"), deny("pay*"), deny("payroll"), allow("new*")});
+  EXPECT_EQ(followed.acls, (Acls{allow("shop"), allow("new*")}));
+  EXPECT_EQ(followed.skipped.size(), 3U);
+  ours = theirs;
+  EXPECT_EQ(follow({allow("*")}).acls, Acls{allow("*")});
+}
+
+// Goal: this cluster's ACLs reserve names, unless the source has the same ACLs.
+TEST_P(OwnNamesTest, ProtectsWhatHasAclsHere) {
+  ours.clear();
+  const auth::Acl own = allow("pay*", "User:own");
+  here.add_acl(own, false);
+  EXPECT_EQ(follow({allow("*"), allow("payroll"), allow("payroll*")}).acls, Acls{allow("shop")});
+  EXPECT_EQ(follow({allow("*"), own}).acls, (Acls{allow("*"), own}));
+}
+
+// Goal: an application that has moved keeps its ACL until the source revokes it.
+TEST_P(OwnNamesTest, KeepsTheAclOfAMovedClient) {
+  here.add_acl(allow("shop"), true);
+  theirs.clear();
+  EXPECT_EQ(follow({allow("*")}).acls, Acls{allow("shop")});
+  EXPECT_EQ(follow({}).acls, Acls());
+}
+
+// Goal: narrowing a DENY allows nothing that the source denies.
+TEST_P(OwnNamesTest, NarrowsDenialsToWhatIsAllowed) {
+  EXPECT_EQ(follow({deny("*"), allow("new*", "User:*")}).acls,
+            (Acls{deny("shop"), deny("new*"), allow("new*", "User:*")}));
+}
+
+}  // namespace
+}  // namespace broker
