@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include "common/auth/cloud_login.h"
 #include "operator/types/status_schema.h"
 
 namespace kube {
@@ -30,15 +31,28 @@ Json link_source() {
   const Json authentication = object(
       "How the brokers authenticate at the source.",
       {{"type", choice("The SASL mechanism, or tls for a client certificate.",
-                       {"scram-sha-512", "scram-sha-256", "plain", "tls"}, "scram-sha-512")},
+                       {"scram-sha-512", "scram-sha-256", "plain", "tls", "oauth", "aws-msk-iam"},
+                       "scram-sha-512")},
        {"secretName",
         object_name("A Secret with the password, or with user.crt and user.key, or with tls.crt "
-                    "and tls.key. It needs the label moldau.dev/shared=true.")},
+                    "and tls.key. For oauth it has clientId and clientSecret, and for aws-msk-iam "
+                    "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. It needs the label "
+                    "moldau.dev/shared=true. Only aws-msk-iam works without it, with the brokers' "
+                    "own identity.")},
        {"username", text("The SASL user. The default is the Secret's key username, or else the "
                          "user in its key sasl.jaas.config.",
                          {{"pattern", "^[ -~]+$"}, {"maxLength", 255}})},
-       {"passwordKey", link_secret_key("The key that holds the password.", "password")}},
-      {"secretName"});
+       {"passwordKey", link_secret_key("The key that holds the password.", "password")},
+       {"tokenEndpointUri", text("The token endpoint, which oauth requires.",
+                                 {{"pattern", "^https://[!-~]+$"}, {"maxLength", 2048}})},
+       {"scope",
+        text("The scope that oauth asks for.", {{"pattern", "^[ -~]+$"}, {"maxLength", 2048}})},
+       {"saslExtensions",
+        map("The SASL extensions of oauth, such as logicalCluster and identityPoolId.",
+            text("", {{"maxLength", 1024}}), {{"maxProperties", 16}})},
+       {"region",
+        text("The AWS region for aws-msk-iam, if the source's host names do not contain it.",
+             {{"pattern", "^[-a-z0-9]+$"}, {"maxLength", 32}})}});
   return object("The cluster to copy from. It runs Apache Kafka 2.8 or newer, or Moldau.",
                 {{"bootstrapServers", text("Its addresses as HOST:PORT, separated by commas.",
                                            {{"minLength", 1}, {"maxLength", 4096}})},
@@ -89,6 +103,8 @@ Json link_fields() {
        {"throttleBytesPerSecond",
         integer("The most bytes that each broker copies per second. If unset, there is no limit.",
                 {{"minimum", 1}, {"maximum", std::int64_t{1} << 40}, {"format", "int64"}})},
+       {"tierMirrors", boolean("If true, the mirrors that are not compacted are tiered. The "
+                               "Cluster needs tieredStorage and feature version 11.")},
        {"paused", boolean("If true, nothing is copied.")},
        {"request", link_request()},
        {"deletionPolicy",
@@ -182,7 +198,30 @@ LinkSecurity read_link_security(const Json& source, std::vector<Problem>& out) {
                         .type = text_at(user, {"type"}),
                         .user_secret = text_at(user, {"secretName"}),
                         .username = text_at(user, {"username"}),
-                        .password_key = text_at(user, {"passwordKey"})};
+                        .password_key = text_at(user, {"passwordKey"}),
+                        .token_url = text_at(user, {"tokenEndpointUri"}),
+                        .scope = text_at(user, {"scope"}),
+                        .region = text_at(user, {"region"})};
+  const std::string path = "spec.source.authentication.";
+  const bool is_iam = security.type == "aws-msk-iam";
+  for (const auto& [key, value] : object_at(user, {"saslExtensions"}).items()) {
+    security.extensions[key] = text_at(value, {});
+    if (!auth::is_sasl_extension(key, security.extensions[key]))
+      out.push_back({path + "saslExtensions",
+                     "needs names of letters other than auth, and printable values"});
+  }
+  if (!security.type.empty() && !is_iam && security.user_secret.empty())
+    out.push_back({path + "secretName", "is required"});
+  if (security.type == "oauth" && security.token_url.empty())
+    out.push_back({path + "tokenEndpointUri", "is required for oauth"});
+  for (const char* field : {"tokenEndpointUri", "scope", "saslExtensions"}) {
+    if (security.type != "oauth" && user.contains(field))
+      out.push_back({path + field, "requires type oauth"});
+  }
+  if (!is_iam && !security.region.empty())
+    out.push_back({path + "region", "requires type aws-msk-iam"});
+  if (is_iam && !security.has_tls)
+    out.push_back({"spec.source.tls", "is required for aws-msk-iam"});
   if (security.type == "tls" && !security.has_tls)
     out.push_back({"spec.source.tls", "is required for authentication by a client certificate"});
   return security;
@@ -237,7 +276,8 @@ std::expected<LinkSpec, std::vector<Problem>> link_spec(const Json& resource) {
                    .acls = flag_at(spec, {"acls"}),
                    .forward_writes = flag_at(spec, {"forwardWrites"}),
                    .bytes_per_second = number_at(spec, {"throttleBytesPerSecond"}),
-                   .paused = flag_at(spec, {"paused"})},
+                   .paused = flag_at(spec, {"paused"}),
+                   .tier_mirrors = flag_at(spec, {"tierMirrors"})},
       .security = read_link_security(source, problems)};
   if (out.security.has_tls || !out.security.type.empty())
     out.settings.credentials = link_name(resource);

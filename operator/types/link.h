@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,6 +26,7 @@ struct LinkSettings {
   std::int64_t bytes_per_second = 0;
   bool paused = false;
   bool reverse = false;
+  bool tier_mirrors = false;
   friend bool operator==(const LinkSettings&, const LinkSettings&) = default;
 };
 
@@ -37,6 +39,11 @@ struct LinkSecurity {
   std::string user_secret;
   std::string username;  // If it is empty, the Secret provides the name.
   std::string password_key;
+  // These are for the type oauth.
+  std::string token_url;
+  std::string scope;
+  std::map<std::string, std::string> extensions;
+  std::string region;  // This is for the type aws-msk-iam.
 };
 
 enum class LinkAction : std::uint8_t { kPromote, kFailover, kResync, kReverse };

@@ -28,7 +28,8 @@ LinkSettings link_settings_of(const proto::LinkRecord& record) {
           .forward_writes = record.forward_writes(),
           .bytes_per_second = record.bytes_per_second(),
           .paused = record.paused(),
-          .reverse = record.reverse()};
+          .reverse = record.reverse(),
+          .tier_mirrors = record.tier_mirrors()};
 }
 
 void put_link_settings(const LinkSettings& settings, proto::LinkRecord& out) {
@@ -45,6 +46,7 @@ void put_link_settings(const LinkSettings& settings, proto::LinkRecord& out) {
   out.set_bytes_per_second(settings.bytes_per_second);
   out.set_paused(settings.paused);
   out.set_reverse(settings.reverse);
+  out.set_tier_mirrors(settings.tier_mirrors);
 }
 
 // The names are in the order of MirrorPartitionStatus.Problem.

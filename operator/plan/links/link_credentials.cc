@@ -58,8 +58,13 @@ class LinkProperties {
         std::string(has_sasl ? "SASL_" : "") + (security_.has_tls ? "SSL" : "PLAINTEXT"));
     if (!security_.ca_secret.empty() && open(security_.ca_secret))
       add_pem("ssl.truststore.certificates", security_.ca_key, "CERTIFICATE");
-    if (!security_.type.empty() && open(security_.user_secret))
+    if (security_.type == "aws-msk-iam") {
+      add_aws_login();
+    } else if (security_.type == "oauth") {
+      add_oauth_client();
+    } else if (!security_.type.empty() && open(security_.user_secret)) {
       has_sasl ? add_password() : add_certificate();
+    }
     if (problem_) return std::unexpected(std::move(*problem_));
     return std::move(text_);
   }
@@ -97,6 +102,40 @@ class LinkProperties {
         data_.contains("tls.crt") && !data_.contains("user.crt") ? "tls" : "user";
     add_pem("ssl.keystore.certificate.chain", stem + ".crt", "CERTIFICATE");
     add_pem("ssl.keystore.key", stem + ".key", "PRIVATE KEY");
+  }
+
+  std::string line_at(const std::string& key) {
+    std::string value = data_[key];
+    value.erase(value.find_last_not_of("\r\n") + 1);
+    if (!is_one_line(value)) refuse("needs the key " + key + " with a value of one line.");
+    return value;
+  }
+
+  void add_oauth_client() {
+    if (!open(security_.user_secret)) return;
+    add("sasl.mechanism", "OAUTHBEARER");
+    add("sasl.oauthbearer.token.endpoint.url", security_.token_url);
+    if (data_.contains("ca.crt")) add_pem("https.ca.pem", "ca.crt", "CERTIFICATE");
+    std::string jaas =
+        "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required";
+    const auto add_option = [&](const std::string& key, const std::string& value) {
+      if (!value.empty()) jaas += " " + key + "=" + auth::in_jaas_quotes(value);
+    };
+    for (const char* key : {"clientId", "clientSecret"}) add_option(key, line_at(key));
+    add_option("scope", security_.scope);
+    for (const auto& [key, value] : security_.extensions) add_option("extension_" + key, value);
+    add("sasl.jaas.config", jaas + ";");
+  }
+
+  // A Secret without keys is refused, so that it cannot select the brokers' own identity.
+  void add_aws_login() {
+    add("sasl.mechanism", "AWS_MSK_IAM");
+    if (!security_.region.empty()) add("sasl.aws.region", security_.region);
+    if (security_.user_secret.empty() || !open(security_.user_secret)) return;
+    add("sasl.aws.access.key.id", line_at("AWS_ACCESS_KEY_ID"));
+    add("sasl.aws.secret.access.key", line_at("AWS_SECRET_ACCESS_KEY"));
+    if (data_.contains("AWS_SESSION_TOKEN"))
+      add("sasl.aws.session.token", line_at("AWS_SESSION_TOKEN"));
   }
 
   // A value with several lines may be a private key, which must not be sent as a password.

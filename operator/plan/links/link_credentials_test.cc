@@ -5,7 +5,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/auth/cloud_login.h"
 #include "common/base/base64.h"
+#include "common/config/load/properties.h"
 #include "operator/plan/secret.h"
 #include "operator/types/secret_template.h"
 
@@ -58,6 +60,42 @@ TEST(LinkCredentials, UseTheUserAndTheKeyOfTheSpec) {
               testing::EndsWith("SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=org.apache."
                                 "kafka.common.security.plain.PlainLoginModule required "
                                 "username=\"bob\" password=\"word\";\n"));
+}
+
+// Reads the file as a broker does.
+auth::CloudLogin cloud_login_for(const char* source, const SecretData& data) {
+  const auto lines = config::read_properties(properties_for(source, data));
+  auth::LoginProperties all;
+  for (const config::Property& each : lines.value()) all[each.key] = each.value;
+  return auth::read_cloud_login(all).value();
+}
+
+TEST(LinkCredentials, GiveTheBrokersAnOauthClient) {
+  const auto login = cloud_login_for(
+      R"({"authentication": {"type": "oauth", "secretName": "s",
+      "tokenEndpointUri": "https://a.invalid/t", "scope": "a b",
+      "saslExtensions": {"pool": "p,q"}}})",
+      {{"clientId", "id\n"}, {"clientSecret", "\" scope=\"\\"}, {"ca.crt", kTestCertificate}});
+  EXPECT_EQ(login.oauth.value().authorization, "Basic " + base::to_base64("id:\" scope=\"\\"));
+  EXPECT_EQ(login.oauth->url, "https://a.invalid/t");
+  EXPECT_EQ(login.oauth->scope, "a b");
+  EXPECT_EQ(login.oauth->ca_pem, kTestCertificate);
+  EXPECT_EQ(login.extensions.at("pool"), "p,q");
+}
+
+TEST(LinkCredentials, UseTheBrokersAwsIdentityOnlyWithoutASecret) {
+  const char* own = R"({"tls": {}, "authentication": {"type": "aws-msk-iam"}})";
+  EXPECT_EQ(cloud_login_for(own, {}).aws.value().access_key, "");
+  const char* given = R"({"tls": {}, "authentication": {"type": "aws-msk-iam", "secretName": "s",
+      "region": "eu-west-1"}})";
+  const auto aws = cloud_login_for(given, {{"AWS_ACCESS_KEY_ID", "a"},
+                                           {"AWS_SECRET_ACCESS_KEY", "b"},
+                                           {"AWS_SESSION_TOKEN", "c"}})
+                       .aws.value();
+  EXPECT_EQ(aws.access_key + aws.secret_key + aws.session_token + aws.region, "abceu-west-1");
+  for (const char* key : {"", "a\nsasl.token.file=b"})
+    EXPECT_THAT(properties_for(given, {{"AWS_ACCESS_KEY_ID", key}}),
+                testing::HasSubstr("needs the key AWS_ACCESS_KEY_ID"));
 }
 
 TEST(LinkCredentials, MayBeSharedByASecretTemplate) {

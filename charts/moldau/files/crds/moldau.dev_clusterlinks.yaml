@@ -190,10 +190,32 @@ spec:
                         maxLength: 253
                         minLength: 1
                         type: string
+                      region:
+                        description: "The AWS region for aws-msk-iam, if the source's host names do not contain it."
+                        maxLength: 32
+                        pattern: "^[-a-z0-9]+$"
+                        type: string
+                      saslExtensions:
+                        additionalProperties:
+                          maxLength: 1024
+                          type: string
+                        description: "The SASL extensions of oauth, such as logicalCluster and identityPoolId."
+                        maxProperties: 16
+                        type: object
+                      scope:
+                        description: The scope that oauth asks for.
+                        maxLength: 2048
+                        pattern: "^[ -~]+$"
+                        type: string
                       secretName:
-                        description: "A Secret with the password, or with user.crt and user.key, or with tls.crt and tls.key. It needs the label moldau.dev/shared=true."
+                        description: "A Secret with the password, or with user.crt and user.key, or with tls.crt and tls.key. For oauth it has clientId and clientSecret, and for aws-msk-iam AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. It needs the label moldau.dev/shared=true. Only aws-msk-iam works without it, with the brokers' own identity."
                         maxLength: 253
                         pattern: "^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+                        type: string
+                      tokenEndpointUri:
+                        description: "The token endpoint, which oauth requires."
+                        maxLength: 2048
+                        pattern: "^https://[!-~]+$"
                         type: string
                       type:
                         default: scram-sha-512
@@ -203,14 +225,14 @@ spec:
                         - scram-sha-256
                         - plain
                         - tls
+                        - oauth
+                        - aws-msk-iam
                         type: string
                       username:
                         description: "The SASL user. The default is the Secret's key username, or else the user in its key sasl.jaas.config."
                         maxLength: 255
                         pattern: "^[ -~]+$"
                         type: string
-                    required:
-                    - secretName
                     type: object
                   bootstrapServers:
                     description: "Its addresses as HOST:PORT, separated by commas."
@@ -241,6 +263,9 @@ spec:
                 maximum: 1099511627776
                 minimum: 1
                 type: integer
+              tierMirrors:
+                description: "If true, the mirrors that are not compacted are tiered. The Cluster needs tieredStorage and feature version 11."
+                type: boolean
               topics:
                 description: The patterns of the topics to mirror.
                 items:
