@@ -90,6 +90,7 @@ struct BrokerConfig {
   std::int64_t stray_retention_ms = 0;
   std::int32_t handover_wait_ms = 0;
   std::string link_credentials_dir;
+  std::vector<std::string> link_aws_identity_hosts;
   std::int32_t link_fetchers = 0;
   std::int32_t link_fetch_max_bytes = 0;
   std::int32_t disk_timeout_ms = 0;

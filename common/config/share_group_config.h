@@ -38,6 +38,9 @@ struct ShareGroupConfig {
   std::int32_t redelivery_delay_ms = 0;
   double redelivery_multiplier = 1;
   std::int32_t redelivery_delay_max_ms = 0;
+  std::int32_t delivery_delay_max_ms = 0;  // With 0, the records' headers are not read.
+  // The feature version allows storing locks. resolve() does not know it, and leaves this unset.
+  bool stores_locks = false;
 
   std::string dead_letter_topic;  // It is empty if the group has none.
   bool dead_letter_copies_record = false;

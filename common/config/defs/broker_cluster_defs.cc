@@ -126,6 +126,14 @@ constexpr Def kDefs[] = {
      .documentation =
          "The period in which a broker verifies the checksums of all its old records in the "
          "background. A damaged batch is repaired from another replica. 0 disables this."},
+    {.name = "moldau.link.aws.identity.hosts",
+     .type = Type::kList,
+     .default_value = "",
+     .level = 11,
+     .store = to<&BrokerConfig::link_aws_identity_hosts>,
+     .documentation =
+         "The hosts at which cluster links may authenticate with this broker's own AWS identity. "
+         "In each, * stands for any characters. Other hosts need keys in the link's credentials."},
     {.name = "moldau.link.credentials.dir",
      .type = Type::kString,
      .default_value = "/etc/moldau/links",

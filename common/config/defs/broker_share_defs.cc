@@ -80,7 +80,8 @@ constexpr Def kBrokerShareDefs[] = {
      .default_value = "60000",
      .allowed = {.min = 30000, .max = 3600000},
      .level = 8,
-     .documentation = "The maximum record lock duration of a share group."},
+     .documentation = "The maximum record lock duration of a share group. Unless it is set, an "
+                      "HTTP worker may ask for up to 12 hours."},
     {.name = "group.share.max.session.timeout.ms",
      .type = Type::kInt,
      .default_value = "60000",

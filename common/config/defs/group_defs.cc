@@ -36,7 +36,8 @@ constexpr Def kDefs[] = {
      .default_value = "1000",
      .allowed = {.min = 0},
      .synonyms = kConsumerAssignmentIntervalMs,
-     .documentation = "The minimum time between two assignments of the group."},
+     .documentation = "The minimum time between two assignments of the group. Unless it is set "
+                      "here or on the brokers, moldau.group.assignment.interval.ms applies."},
     {.name = "consumer.assignor.offload.enable",
      .type = Type::kBoolean,
      .default_value = "true",
@@ -69,6 +70,19 @@ constexpr Def kDefs[] = {
      .default_at_any_level = true,
      .documentation = "The topic that receives the records that a share group rejects or gives up. "
                       "If it is empty, they are only archived."},
+    {.name = "moldau.share.dead.letter.principal",
+     .type = Type::kString,
+     .default_value = "",
+     .level = 11,
+     .documentation = "The user and host whose ACLs apply to the group's dead letters. Brokers set "
+                      "it to whoever names the dead-letter topic or enables copies."},
+    {.name = "moldau.share.delivery.delay.max.ms",
+     .type = Type::kInt,
+     .default_value = "0",
+     .allowed = {.min = 0, .max = 604800000},
+     .level = 11,
+     .documentation = "The longest delay that a record can ask for with its header "
+                      "moldau-delay-ms. With 0, the group ignores that header."},
     {.name = "moldau.share.redelivery.delay.max.ms",
      .type = Type::kInt,
      .default_value = "300000",
@@ -95,7 +109,8 @@ constexpr Def kDefs[] = {
      .level = 8,
      .default_at_any_level = true,
      .synonyms = kShareAssignmentIntervalMs,
-     .documentation = "The minimum time between two assignments of the group."},
+     .documentation = "The minimum time between two assignments of the group. Unless it is set "
+                      "here or on the brokers, moldau.group.assignment.interval.ms applies."},
     {.name = "share.assignor.offload.enable",
      .type = Type::kBoolean,
      .default_value = "true",
@@ -139,8 +154,8 @@ constexpr Def kDefs[] = {
      .level = 8,
      .default_at_any_level = true,
      .synonyms = kSharePartitionMaxRecordLocks,
-     .documentation =
-         "The maximum number of records of one partition that the group has in flight."},
+     .documentation = "The maximum number of records of one partition that the group has begun and "
+                      "not finished."},
     {.name = "share.record.lock.duration.ms",
      .type = Type::kInt,
      .default_value = "30000",
@@ -179,7 +194,8 @@ constexpr Def kDefs[] = {
      .level = 8,
      .default_at_any_level = true,
      .synonyms = kStreamsAssignmentIntervalMs,
-     .documentation = "The minimum time between two assignments of the group."},
+     .documentation = "The minimum time between two assignments of the group. Unless it is set "
+                      "here or on the brokers, moldau.group.assignment.interval.ms applies."},
     {.name = "streams.assignor.name",
      .type = Type::kString,
      .default_value = std::nullopt,
