@@ -62,13 +62,12 @@ TEST_F(ShareApi, EndsTheWaitOfAHolderAtAFullWindow) {
   EXPECT_TRUE(is_answered(ann.client, 4s));
 }
 
-// Goal: counts, acknowledgements and delays outlive the process, and locks do not.
+// Goal: counts, acknowledgements and delays outlive the process, and a session's locks do not.
 TEST_F(ShareApi, ContinuesAfterACrash) {
   configure("moldau.share.redelivery.delay.ms", "50000");
   produce(4);
-  EXPECT_EQ(receive(1), "0-3x1");
-  EXPECT_EQ(acknowledge(1, 1, 1, kAccept), ErrorCode::kNone);
-  EXPECT_EQ(acknowledge(1, 2, 2, kRelease), ErrorCode::kNone);
+  EXPECT_EQ(fetch(ann), "0-3x1");
+  EXPECT_EQ(fetch(ann, {{1, 2, {kAccept, kRelease}}}), "");
   restart();
   EXPECT_EQ(acknowledge(1, 0, 0, kAccept), ErrorCode::kInvalidRecordState);
   EXPECT_EQ(receive(2), "0-0x2 3-3x2");
@@ -122,7 +121,7 @@ TEST_F(ShareApi, StartsByTheResetPolicy) {
   }
 }
 
-// Goal: deleted records do not stall the window, and an idle share partition leaves memory.
+// Goal: deleted records are counted and passed, and an idle share partition leaves memory.
 TEST_F(ShareApi, FollowsTheLogStartOffset) {
   produce(10);
   EXPECT_EQ(receive(1, 2), "0-1x1");
@@ -132,8 +131,11 @@ TEST_F(ShareApi, FollowsTheLogStartOffset) {
   EXPECT_EQ(receive(2), "7-9x1");
   world.run_for(40s);
   EXPECT_EQ(ask_coordinator({}).state.start, base::Offset(7));
-  EXPECT_EQ(node.broker()->node().shares->gauges().size(), 1u);
-  world.run_for(40s);
+  EXPECT_EQ(describe().removed_count, 7);
+  world.run_for(6min);
+  EXPECT_EQ(node.broker()->node().shares->gauges().at(0).partitions, 0);
+  EXPECT_EQ(node.broker()->node().shares->gauges().at(0).removed, 7);
+  world.run_for(15min);
   EXPECT_TRUE(node.broker()->node().shares->gauges().empty());
 }
 
@@ -275,9 +277,67 @@ TEST_F(ShareApi, ForgetsUnsentDeliveriesWhenIdle) {
   produce(2);
   EXPECT_EQ(receive(1), "0-1x1");
   EXPECT_EQ(acknowledge(1, 0, 0, kUnsent), ErrorCode::kNone);
-  world.run_for(70s);
+  world.run_for(310s);
   EXPECT_TRUE(node.broker()->node().shares->gauges().empty());
   EXPECT_EQ(receive(2), "0-0x1 1-1x2");
+}
+
+// Goal: a long lock and a delay outlive the process, without any config.
+TEST_F(ShareApi, KeepsLongLocksAndDelaysAfterACrash) {
+  produce(2);
+  EXPECT_EQ(receive(1), "0-1x1");
+  EXPECT_EQ(acknowledge(1, 0, 0, kRenew, {.lock_duration_ms = INT32_MAX}), ErrorCode::kNone);
+  EXPECT_EQ(acknowledge(1, 1, 1, kReleaseWithDelay, {.delay_ms = -1}), ErrorCode::kInvalidRequest);
+  EXPECT_EQ(acknowledge(1, 1, 1, kReject, {.reason = std::string(1025, 'r')}),
+            ErrorCode::kInvalidRequest);
+  EXPECT_EQ(acknowledge(1, 1, 1, kReleaseWithDelay, {.delay_ms = 90'000}), ErrorCode::kNone);
+  restart();
+  EXPECT_EQ(receive(2, 500, 50'000), "");
+  EXPECT_EQ(receive(2, 500, 50'000), "1-1x2");
+  EXPECT_EQ(describe().ranges.at(0).remaining_ms / 3'600'000, 11);
+  EXPECT_EQ(acknowledge(1, 0, 0, kAccept), ErrorCode::kNone);
+}
+
+// Goal: the delay header applies to every client, but only if the group allows it.
+TEST_F(ShareApi, DelaysRecordsByTheirHeader) {
+  record::BatchBuilder builder({.codec = record::Codec::kLz4});
+  const std::string delay = "20000";
+  const record::HeaderView header{"moldau-delay-ms", std::as_bytes(std::span(delay))};
+  builder.add(node.broker()->node().clock.wall_ms(), std::nullopt, std::nullopt, {&header, 1});
+  const base::Bytes delayed = builder.build();
+  produce(delayed);
+  EXPECT_EQ(fetch(ann), "0-0x1");
+  configure("moldau.share.delivery.delay.max.ms", "60000");
+  produce(delayed);
+  produce(1);
+  EXPECT_EQ(fetch(ann), "2-2x1");
+  EXPECT_EQ(receive(1, 500, 10'000), "");
+  EXPECT_EQ(receive(1, 500, 10'000), "1-1x1");
+}
+
+// Goal: a caller without a session is not sent the rest of a large batch.
+TEST_F(ShareApi, SendsOnlyTheAcquiredRecords) {
+  for (int i = 0; i < 2; ++i) produce(100);
+  EXPECT_EQ(receive(1, 99), "0-98x1");
+  EXPECT_EQ(receive(1, 2), "99-100x1");
+  EXPECT_LT(received_size, 400u);
+}
+
+// Goal: the age is that of the first unfinished record, whether or not a consumer has asked.
+TEST_F(ShareApi, ReportsTheAgeOfTheBacklog) {
+  const auto age_in_hours = [&] {
+    world.run_for(6s);
+    return node.broker()->node().shares->gauges().at(0).oldest_age_ms / 3'600'000;
+  };
+  produce(1, 7'200'000);
+  produce(1, 3'600'000);
+  describe();
+  EXPECT_EQ(age_in_hours(), 2);
+  receive(1);
+  acknowledge(1, 0, 0, kAccept);
+  EXPECT_EQ(age_in_hours(), 1);
+  acknowledge(1, 1, 1, kAccept);
+  EXPECT_EQ(describe().oldest_age_ms, -1);
 }
 
 }  // namespace

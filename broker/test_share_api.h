@@ -37,7 +37,14 @@ using wire::ErrorCode;
 
 class ShareApi : public NodeTest {
  protected:
-  enum : std::int8_t { kAccept = 1, kRelease = 2, kReject = 3, kUnsent = 5 };
+  enum : std::int8_t {
+    kAccept = 1,
+    kRelease = 2,
+    kReject = 3,
+    kRenew = 4,
+    kUnsent = 5,
+    kReleaseWithDelay = 6
+  };
   struct Member {
     std::string id;
     Client client;
@@ -92,7 +99,9 @@ class ShareApi : public NodeTest {
     const base::WallMs timestamp = node.broker()->node().clock.wall_ms() - age_ms;
     record::BatchBuilder builder;
     for (int i = 0; i < count; ++i) builder.add(timestamp, std::nullopt, base::Bytes(100));
-    const base::Bytes batch = builder.build();
+    produce(builder.build());
+  }
+  void produce(const base::Bytes& batch) {
     wire::ProduceRequest request{.acks = -1, .timeout_ms = 10'000};
     request.topic_data.push_back({.name = "t"});
     request.topic_data[0].partition_data.push_back({.records = wire::Records::of(batch)});
@@ -123,6 +132,7 @@ class ShareApi : public NodeTest {
     if (response.responses.empty()) return "";
     const auto& data = response.responses.at(0).partitions.at(0);
     if (data.error_code != ErrorCode::kNone) return std::string(name(data.error_code));
+    received_size = data.records.size();
     std::string text;
     for (const auto& [first, last, count] : data.acquired_records) {
       text += (text.empty() ? "" : " ") + std::to_string(first) + "-" + std::to_string(last) + "x" +
@@ -177,13 +187,13 @@ class ShareApi : public NodeTest {
     return records;
   }
   ErrorCode acknowledge(std::uint64_t holder, std::int64_t first, std::int64_t last,
-                        std::int8_t type) {
-    wire::MoldauShareAcknowledgeRequest request{.group_id = "g", .holder_id = {1, holder}};
+                        std::int8_t type, wire::MoldauShareAcknowledgeRequest request = {}) {
+    request.group_id = "g";
+    request.holder_id = {1, holder};
     request.topics.push_back({topic, {{0, {{first, last, {type}}}}}});
-    return call<wire::MoldauShareAcknowledgeResponse>(request, 0)
-        .responses.at(0)
-        .partitions.at(0)
-        .error_code;
+    const auto response = call<wire::MoldauShareAcknowledgeResponse>(request, 0);
+    if (response.error_code != ErrorCode::kNone) return response.error_code;
+    return response.responses.at(0).partitions.at(0).error_code;
   }
   wire::MoldauShareDescribeResponse::PartitionData describe() {
     const wire::MoldauShareDescribeRequest request{.group_id = "g", .topics = {{topic, {0}}}};
@@ -191,6 +201,7 @@ class ShareApi : public NodeTest {
   }
 
   base::Uuid topic;
+  std::uint64_t received_size = 0;  // The last response had so many bytes of batches.
   std::int32_t state_epoch = 0;
   Member ann{"ann"};
   Member bob{"bob"};

@@ -143,7 +143,9 @@ void ShareStateClient::OnReactor::on_found(Number number, const CoordinatorPlace
 
 void ShareStateClient::OnReactor::send_queued(base::BrokerId broker) {
   Peer& peer = peers_.at(broker);
-  for (std::size_t lane = 0; lane < lanes_.size() && !peer.queue.is_empty(); ++lane) {
+  if (peer.queue.is_empty()) return;
+  const std::size_t lane_count = share_state::connections_per_peer(node_.image()->brokers().size());
+  for (std::size_t lane = 0; lane < lane_count && !peer.queue.is_empty(); ++lane) {
     if (peer.is_lane_busy[lane]) continue;
     std::vector<Number> numbers = take_request(peer);
     if (numbers.empty()) return;

@@ -28,6 +28,7 @@ void put_share_state_request(const share_state::Request& request, auto& to) {
     to.state_epoch = state.state_epoch;
     to.start_offset = share_state::start_to_wire(state.start);
   }
+  if constexpr (requires { to.is_followed; }) to.is_followed = state.is_followed;
   if constexpr (requires { to.keeps_existing; }) to.keeps_existing = request.keeps_existing;
   if constexpr (requires { to.state_batches; }) {
     to.delivery_complete_count = state.complete_count;
@@ -40,6 +41,7 @@ void put_share_state_request(const share_state::Request& request, auto& to) {
 share_state::Result take_share_state_result(const auto& from) {
   share_state::Result result{.error = {from.error_code, from.error_message.value_or("")}};
   share_state::State& state = result.state;
+  if constexpr (requires { from.is_followed; }) state.is_followed = from.is_followed;
   if constexpr (requires { from.stored_state_epoch; }) state.state_epoch = from.stored_state_epoch;
   if constexpr (requires { from.state_epoch; }) {
     state.state_epoch = from.state_epoch;

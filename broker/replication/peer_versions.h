@@ -31,6 +31,7 @@ inline constexpr PeerVersion kPeerVersions[] = {
     {.key = 86, .version = 0, .level = 8},     // DeleteShareGroupState
     {.key = 87, .version = 1, .level = 8},     // ReadShareGroupStateSummary
     {.key = 20001, .version = 0, .level = 2},  // MoldauRelocate
+    {.key = 20004, .version = 0, .level = 11},  // MoldauShareDescribe
     {.key = 20006, .version = 0, .level = 9},  // MoldauLogBase
 };
 // Moldau's own APIs are not advertised. The feature version says whether peers have them.

@@ -16,11 +16,12 @@ void DeadLetterFeed::run(Window& window, const std::string& group,
   DeadLetterOrder order{.group = group, .source = source};
   for (const Range& range : window.due_dead_letters()) {
     ordered_.push_back(range.span);
-    order.ranges.push_back({.first = range.span.start,
-                            .last = range.span.end - 1,
-                            .delivery_count = range.delivery_count,
-                            .cause = range.is_rejected ? DeadLetterCause::kRejected
-                                                       : DeadLetterCause::kDeliveryLimit});
+    order.ranges.push_back(
+        {.first = range.span.start,
+         .last = range.span.end - 1,
+         .delivery_count = range.delivery_count,
+         .cause = range.is_rejected ? DeadLetterCause::kRejected : DeadLetterCause::kDeliveryLimit,
+         .reason = range.reason ? *range.reason : std::string()});
   }
   if (ordered_.empty()) return;
   node_.dead_letters->write(home_, std::move(order), scope_.guard([this](DeadLetterResult result) {

@@ -1,99 +1,30 @@
 #include "broker/share/log_source.h"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <string>
 #include <utility>
 
-#include "common/record/batch_view.h"
+#include "broker/share/core/limits.h"
 
 namespace broker::share {
 namespace {
 
-using record::Layout;
 using wire::ErrorCode;
 
 // One look at the log covers at least so many bytes, so that it passes undeliverable batches
 // quickly, and at most so many, which bounds the time that it keeps the reactor.
 constexpr std::int64_t kLookBytesMin = 1 << 20;
 constexpr std::int64_t kLookBytesMax = 16 << 20;
-// Below this size, copying whole batches in blocks costs less than a system call for each header.
-constexpr std::uint64_t kSmallBatchBytes = 4 << 10;
-constexpr std::size_t kHeaderBlockBytes = 32 << 10;
 constexpr std::uint64_t kWarmedBytesMax = 4 << 20;
-
-// Reads the headers of the batches in a slice, which must be asked for in ascending order.
-class HeaderReader {
- public:
-  HeaderReader(const io::FileSlice& slice, bool may_block) : slice_(slice), may_block_(may_block) {}
-
-  // `at` counts from the start of the slice. EAGAIN means that the header is not in the page cache.
-  io::IoResult<const std::byte*> read(std::uint64_t at) {
-    const std::uint64_t step = at - std::exchange(previous_, at);
-    if (at + record::kHeaderSize <= block_end_) return block_.data() + (at - block_start_);
-    const bool is_dense = step > 0 && step < kSmallBatchBytes;
-    // Blocks grow, because many requests want only a few batches.
-    wanted_ = is_dense ? std::min<std::uint64_t>(std::max(2 * wanted_, 4 * step), block_.size())
-                       : record::kHeaderSize;
-    const base::MutableBytes out(block_.data(), std::min(wanted_, slice_.length - at));
-    const auto got = may_block_ ? slice_.file->read_at(out, slice_.position + at)
-                                : slice_.file->read_cached_at(out, slice_.position + at);
-    if (!got) return std::unexpected(got.error());
-    if (*got < record::kHeaderSize) {
-      return io::io_failure(may_block_ ? EIO : EAGAIN, "the segment ends inside a batch");
-    }
-    block_start_ = at;
-    block_end_ = at + *got;
-    return block_.data();
-  }
-
- private:
-  const io::FileSlice& slice_;
-  const bool may_block_;
-  std::array<std::byte, kHeaderBlockBytes> block_;
-  std::uint64_t block_start_ = 0;
-  std::uint64_t block_end_ = 0;
-  std::uint64_t previous_ = 0;
-  std::uint64_t wanted_ = 0;
-};
-
-std::pair<base::ProducerId, base::Offset> abort_marker_of(const AbortedTxn& transaction) {
-  return {transaction.producer_id, transaction.last_offset};
-}
-
-// `aborted` is sorted by abort_marker_of(). The result is empty for a damaged header.
-std::optional<LogBatch> parse_log_batch(const std::byte* header,
-                                        const std::vector<AbortedTxn>& aborted) {
-  const base::Offset start(base::load_be<std::int64_t>(header + Layout::kBaseOffset));
-  const std::int64_t size =
-      std::int64_t{record::kLogOverhead} + base::load_be<std::int32_t>(header + Layout::kLength);
-  const std::int64_t delta = base::load_be<std::int32_t>(header + Layout::kLastOffsetDelta);
-  if (header[Layout::kMagic] != std::byte{record::kMagicV2} || start.value() < 0 || delta < 0 ||
-      size < std::int64_t{record::kHeaderSize} || start.value() >= INT64_MAX - delta) {
-    return std::nullopt;
-  }
-  const auto attributes = base::load_be<std::int16_t>(header + Layout::kAttributes);
-  LogBatch batch{.span = {start, start + (delta + 1)},
-                 .size = static_cast<std::uint64_t>(size),
-                 .is_deliverable = (attributes & record::Attributes::kControl) == 0 &&
-                                   base::load_be<std::int32_t>(header + Layout::kCount) > 0};
-  if ((attributes & record::Attributes::kTransactional) == 0) return batch;
-  const base::ProducerId producer(base::load_be<std::int64_t>(header + Layout::kProducerId));
-  const auto next =
-      std::ranges::lower_bound(aborted, std::pair(producer, start), {}, abort_marker_of);
-  if (next != aborted.end() && next->producer_id == producer && next->first_offset <= start) {
-    batch.is_deliverable = false;
-  }
-  return batch;
-}
 
 }  // namespace
 
 LogSource::LogSource(std::shared_ptr<Partition> partition, tier::RemoteReader* remote,
-                     io::Executor& home, std::function<void()> wake)
+                     io::Executor& home, BatchCache& cache, std::function<void()> wake)
     : partition_(std::move(partition)),
       home_(home),
+      cache_(cache),
       wake_(std::move(wake)),
       bounds_(partition_->bounds()),
       leader_epoch_(bounds_.leader_epoch),
@@ -137,7 +68,7 @@ bool LogSource::may_have(base::Offset offset) const {
 }
 
 std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
-                                                             const Allowance& allowance) {
+                                                             const Allowance& allowance, Now now) {
   const base::Offset from = *window.next_offset();
   ReadRequest request{.from = from,
                       .bytes_max = static_cast<std::uint32_t>(
@@ -156,7 +87,7 @@ std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
       return std::unexpected(wire::Error{answer.error, reader_.failure()});
   }
   if (answer.error == ErrorCode::kOffsetOutOfRange && from < answer.log_start) {
-    window.skip({{Span{from, answer.log_start}}});
+    window.remove_below(answer.log_start);
     return Found{.has_moved = true};
   }
   if (answer.error == ErrorCode::kKafkaStorageError) {
@@ -171,8 +102,8 @@ std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
     if (!is_warming_) empty_ = Span{from, visible_end()};
     return Found{};
   }
-  Selection selection(window, from, allowance);
-  wire::Error error = scan(answer, selection);
+  Selection selection(window, from, allowance, now.wall_ms);
+  wire::Error error = scan(answer, selection, window.config().delivery_delay_max_ms > 0);
   Found found{.records = selection.records(),
               .record_count = selection.record_count(),
               .batches = {.file = answer.slice->bytes.file,
@@ -181,9 +112,10 @@ std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
               .is_isolated = selection.is_isolated(),
               .is_cut = selection.is_complete() || !answer.slice->ends_at_bound ||
                         answer.slice->end_bound < visible_end(),
-              .has_moved = !selection.skipped().empty()};
+              .has_moved = !selection.skipped().empty() || !selection.deferred().empty()};
   reader_.note_used(answer, found.batches.length);
-  if (found.has_moved) window.skip(selection.skipped());
+  if (!selection.skipped().empty()) window.skip(selection.skipped());
+  if (!selection.deferred().empty()) window.defer(selection.deferred(), now);
   // What precedes a damaged batch is delivered first.
   if (error.code == ErrorCode::kNone || !found.records.empty()) return found;
   return std::unexpected(std::move(error));
@@ -196,29 +128,32 @@ void LogSource::await_download(base::Offset offset) {
   if (home_.now() < awaited_->until) home_.timers().set(download_patience_, awaited_->until);
 }
 
-wire::Error LogSource::scan(ReadAnswer& answer, Selection& selection) {
-  const io::FileSlice& slice = answer.slice->bytes;
-  std::ranges::sort(answer.aborted, {}, abort_marker_of);
-  HeaderReader headers(slice, reader_.may_block());
-  base::Offset next = answer.slice->base_offset;
-  for (std::uint64_t at = 0; at + record::kHeaderSize <= slice.length;) {
-    const auto header = headers.read(at);
-    if (!header && header.error().code != EAGAIN) return unreadable(next, header.error().what);
-    if (!header) {
-      warm({.file = slice.file, .position = slice.position + at, .length = slice.length - at});
-      if (at > 0) reader_.note_warm();
-      return {};
+wire::Error LogSource::scan(const ReadAnswer& answer, Selection& selection, bool reads_delays) {
+  SliceReader batches(answer, reader_.may_block());
+  const auto shown = show_batches(batches, selection, reads_delays);
+  if (!shown && shown.error().code != EAGAIN)
+    return unreadable(batches.offset(), shown.error().what);
+  if (!shown) warm(batches.rest());
+  if (shown || batches.offset() > answer.slice->base_offset) reader_.note_warm();
+  return {};
+}
+
+io::IoResult<void> LogSource::show_batches(SliceReader& batches, Selection& selection,
+                                           bool reads_delays) {
+  for (std::size_t work = 0; work <= limits::kDecodedBytesPerLookMax;) {
+    auto header = batches.next();
+    if (!header) return std::unexpected(header.error());
+    if (!*header) return {};
+    LogBatch& batch = (*header)->batch;
+    const bool has_gaps = (*header)->record_count < batch.span.size();
+    if ((reads_delays || has_gaps) && batch.is_deliverable && selection.may_choose_in(batch.span)) {
+      const auto decoded = cache_.decode(id(), batches, **header, work);
+      if (!decoded) return std::unexpected(decoded.error());
+      batch.runs = (*decoded)->runs();
     }
-    const auto batch = parse_log_batch(*header, answer.aborted);
-    // Offsets are outside the checksum, and a wrong one would archive records unseen.
-    if (!batch || batch->span.start < next || batch->span.end > answer.slice->end_bound) {
-      return unreadable(next, "the header of a batch is damaged");
-    }
-    at += batch->size;
-    next = batch->span.end;
-    if (at > slice.length || !selection.add(*batch)) break;
+    if (!selection.add(batch)) return {};
   }
-  reader_.note_warm();
+  selection.close();
   return {};
 }
 

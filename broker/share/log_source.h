@@ -1,4 +1,4 @@
-// A share partition's view of the log of its partition. It reads the headers of batches for a
+// A share partition's view of the log of its partition. It reads batches for a
 // Selection, never blocks, and wakes its owner when there is more to read. It belongs to the
 // owner's reactor.
 #pragma once
@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "broker/partition/partition.h"
+#include "broker/share/batch_cache.h"
 #include "broker/share/core/selection.h"
 #include "broker/tier/read/tiered_reader.h"
 #include "common/base/timer_wheel.h"
@@ -25,7 +26,7 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
     io::FileSlice batches;
     bool is_isolated = false;
     bool is_cut = false;     // The log has more, for which there was no room.
-    bool has_moved = false;  // Undeliverable records were archived.
+    bool has_moved = false;  // Records were archived or deferred.
   };
 
   struct EpochLookup {
@@ -36,12 +37,15 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
 
   // `wake` is never called from within a call of the owner. `remote` is null without a bucket.
   LogSource(std::shared_ptr<Partition> partition, tier::RemoteReader* remote, io::Executor& home,
-            std::function<void()> wake);
+            BatchCache& cache, std::function<void()> wake);
 
   const std::shared_ptr<Partition>& partition() const { return partition_; }
   base::LeaderEpoch leader_epoch() const { return leader_epoch_; }
   // These are as of the last refresh().
   const Partition::Bounds& bounds() const { return bounds_; }
+  base::Offset visible_end() const {
+    return read_committed_ ? bounds_.last_stable : bounds_.visible;
+  }
   // Returns whether this broker still leads the partition in the same epoch.
   bool refresh(bool read_committed);
 
@@ -54,7 +58,10 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
   // The log is being read into the page cache, or records from the bucket are expected soon.
   bool is_warming() const { return is_warming_ || download_patience_.is_set(); }
   // Looks for records that the window can deliver, and archives what it passes on the way.
-  std::expected<Found, wire::Error> find(Window& window, const Allowance& allowance);
+  std::expected<Found, wire::Error> find(Window& window, const Allowance& allowance, Now now);
+  base::Bytes excerpt(const Found& found) {
+    return cache_.excerpt(id(), found.batches, found.records);
+  }
 
   // Wakes the owner when the log has more than it had at the last refresh().
   void listen();
@@ -62,16 +69,16 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
   void on_partition_event(std::uint64_t tag, wire::ErrorCode error) override;
 
  private:
-  base::Offset visible_end() const {
-    return read_committed_ ? bounds_.last_stable : bounds_.visible;
-  }
-  wire::Error scan(ReadAnswer& answer, Selection& selection);
+  PartitionId id() const { return {partition_->topic_id(), partition_->index()}; }
+  wire::Error scan(const ReadAnswer& answer, Selection& selection, bool reads_delays);
+  io::IoResult<void> show_batches(SliceReader& batches, Selection& selection, bool reads_delays);
   void await_download(base::Offset offset);
   void warm(io::FileSlice slice);
   wire::Error unreadable(base::Offset offset, std::string_view why) const;
 
   const std::shared_ptr<Partition> partition_;
   io::Executor& home_;
+  BatchCache& cache_;
   const std::function<void()> wake_;
   Partition::Bounds bounds_;
   const base::LeaderEpoch leader_epoch_;

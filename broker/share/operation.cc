@@ -29,6 +29,8 @@ void Operation::start(Setting setting, Done done) {
   slots_.resize(request_.items.size());
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     Slot& slot = slots_[i];
+    slot.owner = this;
+    slot.index = i;
     slot.share = std::move(setting.partitions[i]);
     if (slot.share == nullptr) continue;
     slot.must_acknowledge = !request_.items[i].acknowledgements.empty();
@@ -52,6 +54,27 @@ void Operation::cancel() {
 
 bool Operation::is_abandoned() const {
   return is_cancelled_ || (request_.holder != nullptr && request_.holder->has_ended);
+}
+
+// Every partition of a request has events, so only those that may end the wait get a pass over all.
+void Operation::on_event(std::size_t index) {
+  Slot& slot = slots_[index];
+  const Item& item = request_.items[index];
+  if (!is_reading_ || !item.is_read || is_abandoned() || slot.must_acknowledge || look_at(index))
+    return advance();
+  if (request_.reading != Reading::kDescribe && slot.share->may_offer()) {
+    if (request_.bytes_min > 1) return advance();
+    is_reading_ = !take_records(index);
+    if (!is_reading_ || item.read_error.code != ErrorCode::kNone) return advance();
+  }
+  if (!slot.has_looked && note_look(slot) && --busy_count_ == 0) advance();
+}
+
+Terms Operation::terms_at(const SharePartition& share) const {
+  return {.now = share.now(),
+          .lock = lock_duration_,
+          .delay_ms = request_.delay_ms,
+          .reason = request_.reason};
 }
 
 void Operation::advance() {
@@ -82,8 +105,8 @@ void Operation::acknowledge(std::size_t index) {
                                  : state.problem();
     return;
   }
-  item.acknowledge_error = state.window()->acknowledge(
-      *request_.holder, item.acknowledgements, slot.share->now(), home_.now() + lock_duration_);
+  item.acknowledge_error =
+      state.window()->acknowledge(*request_.holder, item.acknowledgements, terms_at(*slot.share));
   slot.share->schedule();
   // A repeated acknowledgement changes nothing, but the first one may not be stored yet.
   if (item.acknowledge_error.code == ErrorCode::kNone && state.has_unstored_changes() &&
@@ -106,41 +129,41 @@ void Operation::await_write(std::size_t index, bool is_acknowledgement) {
 }
 
 bool Operation::read() {
-  const bool must_end = look_at_all();
-  if (request_.reading == Reading::kDescribe) {
-    return std::ranges::all_of(slots_, [](auto& slot) { return !slot.share || slot.has_looked; });
-  }
-  const bool is_due = must_end || home_.now() >= deadline_;
-  if ((is_due || request_.bytes_min <= 1 || has_enough_bytes()) && take_records()) return true;
+  bool must_end = false;
+  for (std::size_t i = 0; i < slots_.size(); ++i) must_end = look_at(i) || must_end;
+  bool is_due = must_end || home_.now() >= deadline_;
+  if (request_.reading != Reading::kDescribe &&
+      (is_due || request_.bytes_min <= 1 || has_enough_bytes()) && take_records())
+    return true;
   if (must_end) return true;
   bool reads_any = false;
-  for (std::size_t i = 0; i < slots_.size(); ++i) {
-    if (slots_[i].share == nullptr || !request_.items[i].is_read) continue;
+  busy_count_ = 0;
+  for (Slot& slot : slots_) {
+    const Item& item = request_.items[slot.index];
+    if (slot.share == nullptr || !item.is_read) continue;
     reads_any = true;
-    if (request_.items[i].read_error.code != ErrorCode::kNone) return true;
-    if (!slots_[i].has_looked && slots_[i].share->is_busy()) return false;
-    slots_[i].has_looked = true;
+    is_due = is_due || item.read_error.code != ErrorCode::kNone;
+    if (!note_look(slot)) ++busy_count_;
   }
-  return is_due || !reads_any;
+  return busy_count_ == 0 && (is_due || !reads_any);
 }
 
 // Returns whether the client has to act on an error, instead of waiting for it to pass.
-bool Operation::look_at_all() {
-  bool must_end = false;
-  for (std::size_t i = 0; i < slots_.size(); ++i) {
-    Slot& slot = slots_[i];
-    if (slot.share == nullptr || !request_.items[i].is_read) continue;
-    StoredWindow& state = slot.share->state();
-    if (request_.reading == Reading::kDescribe) {
-      slot.has_looked = slot.has_looked || !state.is_busy();
-      continue;
-    }
-    if (state.is_loaded() && state.window() == nullptr && state.want_start())
-      slot.share->schedule();
-    must_end = must_end || state.is_closed() ||
-               (state.problem().code == kNotInitialized && request_.holder->session == 0);
-  }
-  return must_end;
+bool Operation::look_at(std::size_t index) {
+  SharePartition* share = slots_[index].share.get();
+  if (share == nullptr || !request_.items[index].is_read || request_.reading == Reading::kDescribe)
+    return false;
+  StoredWindow& state = share->state();
+  if (state.is_loaded() && state.window() == nullptr && state.want_start()) share->schedule();
+  return state.is_closed() ||
+         (state.problem().code == kNotInitialized && request_.holder->session == 0);
+}
+
+bool Operation::note_look(Slot& slot) const {
+  slot.has_looked =
+      slot.has_looked || !(request_.reading == Reading::kDescribe ? slot.share->state().is_busy()
+                                                                  : slot.share->is_busy());
+  return slot.has_looked;
 }
 
 Allowance Operation::whole_allowance() const {
@@ -174,28 +197,30 @@ bool Operation::has_enough_bytes() {
   return false;
 }
 
-bool Operation::take_records() {
+bool Operation::take_records(std::optional<std::size_t> first) {
   Allowance left = whole_allowance();
   bool has_any = false;
   for (std::size_t step = 0; step < slots_.size(); ++step) {
-    const std::size_t index = (rotation_ + step) % slots_.size();
+    const std::size_t index = (first.value_or(rotation_) + step) % slots_.size();
     auto found = find(index, left);
+    if (!found && index == first) break;
     if (!found) continue;
     has_any = true;
     Item& item = request_.items[index];
     item.is_available = true;
     if (request_.reading == Reading::kAwait) continue;
     Slot& slot = slots_[index];
-    slot.share->state().window()->acquire(request_.holder, found->records);
+    slot.share->state().window()->acquire(request_.holder, found->records, terms_at(*slot.share));
     slot.share->schedule();
     slot.generation = slot.share->state().generation();
+    if (request_.holder->session == 0) item.excerpt = slot.share->excerpt(*found);
+    if (item.excerpt.empty()) item.batches = found->batches;
     item.records = std::move(found->records);
-    item.batches = std::move(found->batches);
     if (!MUTANT("share-delivers-before-write")) await_write(index, false);
     if (!std::exchange(has_acquired_, true)) ++attempts_;
     left.is_first = false;
     left.records -= found->record_count;
-    left.bytes -= static_cast<std::int64_t>(item.batches.length);
+    left.bytes -= static_cast<std::int64_t>(found->batches.length);
     if (left.records <= 0 || left.bytes <= 0 || found->is_isolated) break;
   }
   return has_any;
@@ -211,7 +236,7 @@ void Operation::update_waits() {
                        (slot.must_acknowledge && !std::exchange(awaits_load, true));
     if (waits == slot.place.has_value()) continue;
     if (waits) {
-      slot.place = slot.share->add_waiter(*this);
+      slot.place = slot.share->add_waiter(slot);
       slot.share->schedule();
     } else {
       slot.share->remove_waiter(*std::exchange(slot.place, std::nullopt));
@@ -260,6 +285,7 @@ void Operation::withdraw(std::size_t index) {
   }
   item.records.clear();
   item.batches = {};
+  item.excerpt.clear();
   item.is_available = slot.has_looked = false;
 }
 
@@ -270,12 +296,14 @@ void Operation::finish() {
     SharePartition* share = slots_[i].share.get();
     if (share == nullptr || !item.is_read || request_.reading == Reading::kNone) continue;
     StoredWindow& state = share->state();
+    if (request_.reading == Reading::kAcquire && !is_abandoned())
+      item.skipped_count = state.take_skipped_count();
     if (!item.records.empty()) {
-      state.window()->deliver(*request_.holder, item.records, home_.now() + lock_duration_);
-      share->partition()->traffic.note_fetched(item.batches.length);
+      state.window()->deliver(*request_.holder, item.records, terms_at(*share));
+      share->partition()->traffic.note_fetched(item.records_size());
       share->schedule();
     } else if (request_.reading == Reading::kDescribe && state.is_loaded()) {
-      item.description = std::make_unique<Description>(share->describe());
+      item.description = std::make_unique<Description>(share->describe(request_.omits_ranges));
     } else if (item.read_error.code == ErrorCode::kNone) {
       item.read_error = state.problem();
     }

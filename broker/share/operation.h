@@ -16,8 +16,7 @@
 
 namespace broker::share {
 
-class Operation final : public SharePartition::Waiter,
-                        public std::enable_shared_from_this<Operation> {
+class Operation final : public std::enable_shared_from_this<Operation> {
  public:
   struct Setting {
     // There is one for each item, and it is null if the item has no partition.
@@ -34,10 +33,13 @@ class Operation final : public SharePartition::Waiter,
   void start(Setting setting, Done done);
   // The caller has gone, so the request stops waiting and its records become available again.
   void cancel();
-  void on_share_event() override { advance(); }
 
  private:
-  struct Slot {
+  struct Slot final : SharePartition::Waiter {
+    void on_share_event() override { owner->on_event(index); }
+
+    Operation* owner = nullptr;
+    std::size_t index = 0;
     std::shared_ptr<SharePartition> share;
     std::optional<SharePartition::Place> place;
     bool must_acknowledge = false;
@@ -45,13 +47,18 @@ class Operation final : public SharePartition::Waiter,
     std::uint64_t generation = 0;  // The records were acquired in this generation.
   };
 
+  void on_event(std::size_t index);
   void advance();
+  Terms terms_at(const SharePartition& share) const;
   void acknowledge(std::size_t index);
   // These return whether the request has waited long enough for what it reads.
   bool read();
-  bool look_at_all();
+  bool look_at(std::size_t index);
   bool has_enough_bytes();
-  bool take_records();
+  // With `first`, it looks at the other slots only if that one has records.
+  bool take_records(std::optional<std::size_t> first = std::nullopt);
+  // Returns whether the slot has now been seen while it was not busy.
+  bool note_look(Slot& slot) const;
   Allowance whole_allowance() const;
   std::optional<LogSource::Found> find(std::size_t index, const Allowance& allowance);
 
@@ -74,6 +81,7 @@ class Operation final : public SharePartition::Waiter,
   base::Timer timer_;
   std::size_t unacknowledged_count_ = 0;
   std::size_t write_count_ = 0;  // It waits for so many writes.
+  std::size_t busy_count_ = 0;   // So many slots that it reads have not been seen yet.
   std::uint32_t attempts_ = 0;
   bool is_reading_ = false;
   bool has_acquired_ = false;

@@ -29,6 +29,9 @@ struct Description {
   std::optional<Span> window;  // It is absent until the group's first fetch.
   base::Offset high_watermark;
   Totals totals;
+  bool is_full = false;
+  std::optional<std::int64_t> oldest_age_ms;
+  std::int64_t removed_count = 0;
   std::string dead_letter_error;
   std::vector<Range> unfinished;
   base::Instant now;
@@ -45,9 +48,13 @@ struct Item {
   wire::Error acknowledge_error;
   wire::Error read_error;
   std::vector<Acquired> records;
-  io::FileSlice batches;  // They contain `records`.
+  io::FileSlice batches;           // They contain `records`.
+  base::Bytes excerpt;             // Unless it is empty, it takes the place of `batches`.
+  std::int64_t skipped_count = 0;  // The group has just started behind so many offsets.
   bool is_available = false;
   std::unique_ptr<Description> description;
+
+  std::uint64_t records_size() const { return batches.length + excerpt.size(); }
 };
 
 struct Request {
@@ -64,6 +71,8 @@ struct Request {
   bool opens_session = false;
   bool closes_session = false;                  // What the holder has not acknowledged is released.
   std::optional<base::Duration> lock_duration;  // Without it, the group's applies.
+  std::int32_t delay_ms = 0;                    // These two are described at Terms.
+  ReasonPtr reason;
 
   Reading reading = Reading::kNone;
   base::Duration wait_max{};
@@ -72,6 +81,7 @@ struct Request {
   std::int64_t records_max = 0;
   bool is_strict = false;  // These two are described at Allowance.
   std::int64_t range_records = 0;
+  bool omits_ranges = false;  // A description has only the counts.
 };
 
 struct Answer {

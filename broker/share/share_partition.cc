@@ -12,21 +12,28 @@ namespace {
 // Offsets can be reset or deleted while a group has no members, and nobody tells the leader. So it
 // checks a state that is older than this before it serves a caller without a session.
 constexpr std::chrono::seconds kStateTrustedFor{1};
+// Without requests, this is how soon the age of a backlog follows a reset or a deletion.
+constexpr std::chrono::seconds kBacklogTrustedFor{30};
 
 }  // namespace
 
-SharePartition::SharePartition(Node& node, io::Executor& home, Stats& stats,
-                               const std::string& group, std::shared_ptr<Partition> partition,
-                               ConfigPtr config)
-    : node_(node), home_(home), stats_(stats), timer_([this] { schedule(); }) {
+SharePartition::SharePartition(Node& node, io::Executor& home, Stats& stats, BatchCache& cache,
+                               std::shared_ptr<Dropped> dropped, const std::string& group,
+                               std::shared_ptr<Partition> partition, ConfigPtr config)
+    : node_(node),
+      home_(home),
+      stats_(stats),
+      dropped_(std::move(dropped)),
+      age_(node.remote_reader, home),
+      timer_([this] { schedule(); }) {
   share_state::Key key{group, partition->topic_id(), partition->index()};
-  log_ = std::make_shared<LogSource>(std::move(partition), node.remote_reader, home,
+  log_ = std::make_shared<LogSource>(std::move(partition), node.remote_reader, home, cache,
                                      scope_.guard([this] { schedule(); }));
   const auto wake = [this](bool has_news) {
     has_news_ = has_news_ || has_news;
     schedule();
   };
-  state_ = std::make_unique<StoredWindow>(node, home, stats, std::move(key), log_,
+  state_ = std::make_unique<StoredWindow>(node, home, stats, *dropped_, std::move(key), log_,
                                           std::move(config), wake);
 }
 
@@ -46,7 +53,7 @@ void SharePartition::refresh() {
   // The log of a mirror can be cut without a change of its leader.
   if (partition()->is_mirror()) state_->follow_log();
   if (window->ranges().next_deadline() <= home_.now()) window->advance(now());
-  if (window->start() < bounds.start) window->skip({{Span{window->start(), bounds.start}}});
+  if (window->start() < bounds.start) window->remove_below(bounds.start);
 }
 
 void SharePartition::on_request(const Request& request) {
@@ -112,7 +119,7 @@ bool SharePartition::may_offer() const {
 }
 
 std::expected<LogSource::Found, wire::Error> SharePartition::find(const Allowance& allowance) {
-  auto found = log_->find(*state_->window(), allowance);
+  auto found = log_->find(*state_->window(), allowance, now());
   const bool has_moved = found && found->has_moved;
   if (has_moved) schedule();
   // The next look waits for another turn, so that a long aborted transaction blocks nobody.
@@ -124,15 +131,19 @@ bool SharePartition::is_blocked_by_dead_letters() const {
   return state_->window() != nullptr && dead_letters_ != nullptr && !dead_letters_->error().empty();
 }
 
-Description SharePartition::describe() {
+Description SharePartition::describe(bool omits_ranges) {
   Description out{.high_watermark = log_->bounds().visible, .now = home_.now()};
   const Window* window = state_->window();
   if (window == nullptr) return out;
   out.window = Span{window->start(), window->end()};
   out.totals = window->ranges().totals();
+  out.is_full = window->is_full();
+  age_.update(*window, *log_);
+  out.oldest_age_ms = age_.age_ms(node_.clock.wall_ms());
+  out.removed_count = window->removed_count();
   if (is_blocked_by_dead_letters()) out.dead_letter_error = dead_letters_->error();
   for (const Range& range : window->ranges().all()) {
-    if (out.unfinished.size() == limits::kDescribedRangesMax) break;
+    if (omits_ranges || out.unfinished.size() == limits::kDescribedRangesMax) break;
     if (!range.is_finished()) out.unfinished.push_back(range);
   }
   return out;
@@ -148,11 +159,16 @@ bool SharePartition::sweep(bool is_in_use) {
   const base::Instant swept_at = home_.now();
   const bool needs_check =
       (swept_at < sessionless_until_ && !waiters_.empty()) || is_blocked_by_dead_letters();
-  if (needs_check && state_->is_loaded() && swept_at - state_->confirmed_at() > kStateTrustedFor) {
+  const base::Duration trusted_for = needs_check ? kStateTrustedFor : kBacklogTrustedFor;
+  if ((needs_check || age_.has_backlog()) && state_->is_loaded() &&
+      swept_at - state_->confirmed_at() > trusted_for) {
     state_->check();
   }
   Window* window = state_->window();
-  const bool is_idle = !is_in_use && swept_at - used_at_ >= limits::kIdleMax;
+  if (window != nullptr) age_.update(*window, *log_);
+  const bool is_idle =
+      !is_in_use &&
+      swept_at - used_at_ >= (age_.has_backlog() ? limits::kIdleWithBacklogMax : limits::kIdleMax);
   if (window != nullptr && is_idle) window->store_sent_counts();
   if (window != nullptr && (window->has_changes() || (may_offer() && !waiters_.empty())))
     schedule();

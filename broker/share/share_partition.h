@@ -10,6 +10,7 @@
 #include <list>
 #include <memory>
 
+#include "broker/share/backlog_age.h"
 #include "broker/share/dead_letter_feed.h"
 #include "broker/share/log_source.h"
 #include "broker/share/request.h"
@@ -30,7 +31,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   };
   using Place = std::list<Waiter*>::iterator;
 
-  SharePartition(Node& node, io::Executor& home, Stats& stats, const std::string& group,
+  SharePartition(Node& node, io::Executor& home, Stats& stats, BatchCache& cache,
+                 std::shared_ptr<Dropped> dropped, const std::string& group,
                  std::shared_ptr<Partition> partition, ConfigPtr config);
 
   const std::shared_ptr<Partition>& partition() const { return log_->partition(); }
@@ -50,7 +52,10 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   bool may_offer() const;
   // Returns records that the caller may acquire at once. may_offer() must be true.
   std::expected<LogSource::Found, wire::Error> find(const Allowance& allowance);
-  Description describe();
+  base::Bytes excerpt(const LogSource::Found& found) { return log_->excerpt(found); }
+  // It is as of the last sweep() or describe().
+  const BacklogAge& age() const { return age_; }
+  Description describe(bool omits_ranges);
   bool is_blocked_by_dead_letters() const;
 
   Place add_waiter(Waiter& waiter) { return waiters_.insert(waiters_.end(), &waiter); }
@@ -65,6 +70,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   Node& node_;
   io::Executor& home_;
   Stats& stats_;
+  const std::shared_ptr<Dropped> dropped_;
+  BacklogAge age_;
   std::shared_ptr<LogSource> log_;
   std::unique_ptr<StoredWindow> state_;
   std::unique_ptr<DeadLetterFeed> dead_letters_;

@@ -31,6 +31,12 @@ struct QueueGauges {
   std::int64_t delayed = 0;
   std::int64_t archiving = 0;
   std::int64_t blocked = 0;  // They are Archiving, and the last attempt to copy them failed.
+  std::int64_t oldest_age_ms = 0;
+  std::int64_t unknown_ages = 0;  // So many partitions have a backlog whose age is unknown.
+  // These are the counters of Dropped, which outlast the share partitions.
+  std::int64_t exhausted = 0;
+  std::int64_t rejected = 0;
+  std::int64_t removed = 0;
 };
 
 }  // namespace share

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "broker/share/core/limits.h"
+#include "common/base/level.h"
 #include "common/config/number.h"
 
 namespace broker::share {
@@ -12,14 +14,14 @@ namespace {
 // So often, idle share partitions learn of new configs and leaders, and the gauges are updated.
 constexpr std::chrono::seconds kSweepEvery{1};
 
-void add_to_gauges(std::vector<QueueGauges>& all, const std::string& group, SharePartition& share) {
+void add_to_gauges(std::map<std::string, QueueGauges>& by_topic, SharePartition& share,
+                   base::WallMs now_ms) {
   const Window* window = share.state().window();
   if (window == nullptr) return;
-  const std::string& topic = share.partition()->topic();
-  if (all.empty() || all.back().topic != topic || all.back().group != group) {
-    all.push_back({.group = group, .topic = topic});
-  }
-  QueueGauges& gauges = all.back();
+  QueueGauges& gauges = by_topic[share.partition()->topic()];
+  const auto age_ms = share.age().age_ms(now_ms);
+  gauges.oldest_age_ms = std::max(gauges.oldest_age_ms, age_ms.value_or(0));
+  if (!age_ms && share.age().has_backlog()) ++gauges.unknown_ages;
   const Totals& totals = window->ranges().totals();
   ++gauges.partitions;
   gauges.acquired += totals.acquired;
@@ -32,7 +34,10 @@ void add_to_gauges(std::vector<QueueGauges>& all, const std::string& group, Shar
 }  // namespace
 
 ShareReactor::ShareReactor(Node& node, io::Executor& executor)
-    : node_(node), executor_(executor), sweep_timer_([this] { sweep(); }) {}
+    : node_(node),
+      executor_(executor),
+      cache_(limits::kBatchCacheBytesMax / node.reactors.size()),
+      sweep_timer_([this] { sweep(); }) {}
 
 std::vector<QueueGauges> ShareReactor::gauges() const {
   const auto latest = gauges_.load();
@@ -74,8 +79,11 @@ void ShareReactor::configure(const std::string& name, Group& group, const meta::
                                     .cluster = &image->cluster_configs(),
                                     .given = &node_.config.given};
   auto resolved = config::ShareGroupConfig::resolve(image->group_configs(name), layers);
-  group.lock_duration_max = std::chrono::milliseconds(config::number<std::int32_t>(
-      layers.value("group.share.max.record.lock.duration.ms").value_or("0")));
+  resolved.stores_locks = image->level() >= base::kLossLevel;
+  const auto lock_ms_max = layers.set_value("group.share.max.record.lock.duration.ms");
+  group.lock_duration_max =
+      lock_ms_max ? std::chrono::milliseconds(config::number<std::int32_t>(*lock_ms_max))
+                  : limits::kLockMax;
   if (group.config != nullptr && *group.config == resolved) return;
   group.config = std::make_shared<const config::ShareGroupConfig>(std::move(resolved));
   for (const auto& [id, share] : group.partitions) {
@@ -92,8 +100,9 @@ std::shared_ptr<SharePartition> ShareReactor::find_or_open(const std::string& na
     share->refresh();
     if (!share->state().is_closed()) return share;
   }
-  share = std::make_shared<SharePartition>(node_, executor_, stats_, name, item.partition,
-                                           group.config);
+  share = std::make_shared<SharePartition>(node_, executor_, stats_, cache_,
+                                           group.queues[item.partition->topic()].dropped, name,
+                                           item.partition, group.config);
   if (is_stopped_) share->close();
   share->refresh();
   return share;
@@ -117,21 +126,58 @@ void ShareReactor::release(const std::string& name, const Holder& holder) {
 
 void ShareReactor::sweep() {
   const meta::ImagePtr image = node_.image();
+  const base::WallMs now_ms = node_.clock.wall_ms();
+  cache_.sweep();
   std::vector<QueueGauges> gauges;
   for (auto& [name, group] : groups_) {
     configure(name, group, image);
+    std::map<std::string, QueueGauges> by_topic;
     std::erase_if(group.partitions, [&](const auto& entry) {
       if (!image->has_share_groups()) entry.second->close();
       if (!entry.second->sweep(entry.second.use_count() > 1)) return true;
-      add_to_gauges(gauges, name, *entry.second);
+      add_to_gauges(by_topic, *entry.second, now_ms);
       return false;
     });
+    sweep_queues(name, group, by_topic);
+    for (auto& [topic, each] : by_topic) {
+      each.group = name;
+      each.topic = topic;
+      gauges.push_back(std::move(each));
+    }
   }
   std::erase_if(groups_, [](const auto& entry) {
-    return entry.second.partitions.empty() && entry.second.operations.empty();
+    return entry.second.queues.empty() && entry.second.operations.empty();
   });
-  if (!groups_.empty()) executor_.timers().set(sweep_timer_, executor_.now() + kSweepEvery);
+  if (!groups_.empty() || !cache_.is_empty())
+    executor_.timers().set(sweep_timer_, executor_.now() + kSweepEvery);
   gauges_.store(std::make_shared<const std::vector<QueueGauges>>(std::move(gauges)));
+}
+
+void ShareReactor::sweep_queues(const std::string& name, Group& group,
+                                std::map<std::string, QueueGauges>& by_topic) {
+  const base::Instant now = executor_.now();
+  for (auto& [topic, queue] : group.queues) {
+    const Dropped& dropped = *queue.dropped;
+    if (dropped == Dropped()) continue;
+    if (by_topic.contains(topic) || queue.kept_until == base::Instant())
+      queue.kept_until = now + limits::kDroppedKeptFor;
+    QueueGauges& gauges = by_topic[topic];
+    gauges.exhausted = dropped.exhausted;
+    gauges.rejected = dropped.rejected;
+    gauges.removed = dropped.removed;
+    const std::int64_t count =
+        dropped.removed - std::exchange(queue.logged_removed, dropped.removed);
+    if (count == 0) continue;
+    node_.diag.warn(
+        "share",
+        "retention or DeleteRecords has removed records that a share group had not finished",
+        {{"group", name}, {"topic", topic}, {"offsets", std::to_string(count)}});
+  }
+  std::erase_if(group.queues, [&](const auto& entry) {
+    if (entry.second.dropped.use_count() > 1 || entry.second.kept_until > now) return false;
+    by_topic.erase(entry.first);
+    return true;
+  });
 }
 
 void ShareReactor::stop() {

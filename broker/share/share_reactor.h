@@ -31,11 +31,18 @@ class ShareReactor {
   void stop();
 
  private:
+  // What is counted for a group and a topic.
+  struct Queue {
+    std::shared_ptr<Dropped> dropped = std::make_shared<Dropped>();
+    std::int64_t logged_removed = 0;
+    base::Instant kept_until{};
+  };
   struct Group {
     ConfigPtr config;
     base::Duration lock_duration_max{};
     std::weak_ptr<const meta::Image> configured_by;
     std::map<PartitionId, std::shared_ptr<SharePartition>> partitions;
+    std::map<std::string, Queue> queues;
     std::list<std::shared_ptr<Operation>> operations;
   };
 
@@ -43,10 +50,13 @@ class ShareReactor {
   std::shared_ptr<SharePartition> find_or_open(const std::string& name, Group& group,
                                                const Item& item);
   void sweep();
+  void sweep_queues(const std::string& name, Group& group,
+                    std::map<std::string, QueueGauges>& by_topic);
 
   Node& node_;
   io::Executor& executor_;
   Stats stats_;
+  BatchCache cache_;
   std::map<std::string, Group> groups_;
   std::size_t rotation_ = 0;
   bool is_stopped_ = false;

@@ -29,12 +29,13 @@ constexpr std::chrono::seconds kRemoteSearchTimeout{5};
 
 }  // namespace
 
-StoredWindow::StoredWindow(Node& node, io::Executor& home, Stats& stats, share_state::Key key,
-                           std::shared_ptr<LogSource> log, ConfigPtr config,
+StoredWindow::StoredWindow(Node& node, io::Executor& home, Stats& stats, Dropped& dropped,
+                           share_state::Key key, std::shared_ptr<LogSource> log, ConfigPtr config,
                            std::function<void(bool)> wake)
     : node_(node),
       home_(home),
       stats_(stats),
+      dropped_(dropped),
       key_(std::move(key)),
       log_(std::move(log)),
       config_(std::move(config)),
@@ -116,6 +117,13 @@ void StoredWindow::load() {
 void StoredWindow::on_summary(share_state::Result& result) {
   if (result.error.code != ErrorCode::kNone) return on_loaded(result);
   previous_leader_epoch_ = result.state.start ? result.state.leader_epoch : base::LeaderEpoch(-1);
+  // A start that a link has copied says nothing about records that were written here.
+  const meta::ImagePtr image = node_.image();
+  const meta::Topic* topic = image->topic(key_.topic_id);
+  if (result.state.is_followed && topic != nullptr && topic->mirror) {
+    const auto own = topic->is_mirror() ? log_->leader_epoch() : topic->mirror->promoted_epoch;
+    previous_leader_epoch_ = base::LeaderEpoch(own.value() - 1);
+  }
   load();
 }
 
@@ -136,7 +144,7 @@ void StoredWindow::on_loaded(share_state::Result& result) {
 }
 
 bool StoredWindow::restore(const share_state::State& stored, base::LeaderEpoch previous_leader) {
-  window_.emplace(stored, config_, stats_, now());
+  window_.emplace(stored, config_, stats_, dropped_, now());
   followed_end_ = window_->end();
   last_record_epoch_ = stored.last_record_epoch;
   if (stored.last_record_epoch != share_state::kUnknownRecordEpoch) return follow_log();
@@ -273,7 +281,15 @@ void StoredWindow::choose_start() {
 }
 
 void StoredWindow::start_at(base::Offset start) {
-  window_.emplace(share_state::State{.start = start}, config_, stats_, now());
+  skipped_count_ = std::max<std::int64_t>(start - log_->bounds().start, 0);
+  if (skipped_count_ > 0) {
+    node_.diag.warn("share", "a new share group skips the records that exist already",
+                    {{"group", key_.group},
+                     {"topic", log_->partition()->topic()},
+                     {"partition", std::to_string(key_.partition)},
+                     {"count", std::to_string(skipped_count_)}});
+  }
+  window_.emplace(share_state::State{.start = start}, config_, stats_, dropped_, now());
   followed_end_ = start;
   last_record_epoch_ = share_state::kUnknownRecordEpoch;
   window_->store_start();
@@ -309,6 +325,7 @@ void StoredWindow::drop(const wire::Error& for_waiters) {
   window_.reset();
   state_epoch_.reset();
   ++generation_;
+  skipped_count_ = 0;
   is_start_unstored_ = wants_start_ = false;
   problem_ = {};
   wake_(true);

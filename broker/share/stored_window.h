@@ -24,7 +24,7 @@ class StoredWindow {
 
   // `wake` asks the owner to call run() again. Its argument says whether is_busy(), problem() or
   // generation() may have changed.
-  StoredWindow(Node& node, io::Executor& home, Stats& stats, share_state::Key key,
+  StoredWindow(Node& node, io::Executor& home, Stats& stats, Dropped& dropped, share_state::Key key,
                std::shared_ptr<LogSource> log, ConfigPtr config, std::function<void(bool)> wake);
 
   const share_state::Key& key() const { return key_; }
@@ -54,6 +54,8 @@ class StoredWindow {
   // Chooses the start offset by share.auto.offset.reset if there is none. It returns whether
   // run() has new work.
   bool want_start() { return !std::exchange(wants_start_, true); }
+  // Returns once how many offsets of the log lie before the start that was chosen.
+  std::int64_t take_skipped_count() { return std::exchange(skipped_count_, 0); }
   // `written` is called from run() once all changes so far are stored, or a write has failed.
   void await_write(Written written);
   // Cuts the window if the log has lost records that it describes, and notes the epoch of its last
@@ -94,6 +96,7 @@ class StoredWindow {
   Node& node_;
   io::Executor& home_;
   Stats& stats_;
+  Dropped& dropped_;
   const share_state::Key key_;
   const std::shared_ptr<LogSource> log_;
   ConfigPtr config_;
@@ -107,6 +110,7 @@ class StoredWindow {
   base::Offset followed_end_;
   base::LeaderEpoch last_record_epoch_ = share_state::kUnknownRecordEpoch;
   std::optional<base::Offset> checked_start_;
+  std::int64_t skipped_count_ = 0;
   std::uint64_t generation_ = 0;
   std::uint64_t write_count_ = 0;
   std::vector<WriteWaiter> write_waiters_;

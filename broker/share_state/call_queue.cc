@@ -1,16 +1,24 @@
 #include "broker/share_state/call_queue.h"
 
+#include <algorithm>
 #include <set>
 
 #include "broker/share_state/limits.h"
+#include "broker/share_state/state_batches.h"
 
 namespace broker::share_state {
+
+std::size_t connections_per_peer(std::size_t broker_count) {
+  const std::size_t peers = std::max<std::size_t>(broker_count, 2) - 1;
+  return std::min((limits::kConnectionsPerReactor + peers - 1) / peers,
+                  limits::kConnectionsPerPeerMax);
+}
 
 void CallQueue::add(Number number, const Request& request) {
   const auto [at, is_new] = by_kind_.try_emplace({request.key.group, request.operation});
   if (is_new) at->second = turns_.insert(turns_.end(), Line{.kind = at->first});
   at->second->calls[number] = {.partition = {request.key.topic_id, request.key.partition},
-                               .batch_count = request.state.batches.size()};
+                               .size = encoded_size(request.state.batches)};
   by_age_[number] = at->second;
 }
 
@@ -27,12 +35,13 @@ std::vector<CallQueue::Number> CallQueue::take_request() {
                                                                       : limits::kCallsPerRequestMax;
   std::vector<Number> taken;
   std::set<PartitionId> partitions;
-  std::size_t batch_count = 0;
-  while (!line->calls.empty() && taken.size() < count_max && batch_count <= limits::kBatchesMax) {
+  std::size_t size = 0;
+  while (!line->calls.empty() && taken.size() < count_max &&
+         size <= limits::kBatchBytesPerRequestMax) {
     const Call& call = line->calls.begin()->second;
     // A response has only one result for each partition.
     if (!partitions.insert(call.partition).second) break;
-    batch_count += call.batch_count;
+    size += call.size;
     taken.push_back(take_first(*line));
   }
   turns_.splice(turns_.end(), turns_, line);

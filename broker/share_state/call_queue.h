@@ -15,6 +15,9 @@
 
 namespace broker::share_state {
 
+// Returns how many connections a reactor may open to each other broker.
+std::size_t connections_per_peer(std::size_t broker_count);
+
 class CallQueue {
  public:
   using Number = std::uint64_t;  // An older call has a lower number, also when it is repeated.
@@ -33,7 +36,7 @@ class CallQueue {
   using PartitionId = std::pair<base::Uuid, std::int32_t>;
   struct Call {
     PartitionId partition;
-    std::size_t batch_count = 0;
+    std::size_t size = 0;
   };
   struct Line {
     Kind kind;

@@ -40,5 +40,12 @@ TEST(CallQueue, NamesAPartitionOncePerRequestAndFindsTheOldestCall) {
   EXPECT_TRUE(queue.is_empty());
 }
 
+TEST(CallQueue, UsesFewerConnectionsToEachOfManyPeers) {
+  EXPECT_EQ(connections_per_peer(0), 8u);
+  EXPECT_EQ(connections_per_peer(3), 8u);
+  EXPECT_EQ(connections_per_peer(16), 2u);
+  EXPECT_EQ(connections_per_peer(100), 1u);
+}
+
 }  // namespace
 }  // namespace broker::share_state

@@ -63,6 +63,7 @@ LogRecord decode_state(base::BytesView key, std::optional<base::BytesView> bytes
     record.value.epoch = value.snapshot_epoch;
     record.value.created_ms = value.create_timestamp;
     record.value.is_unread = value.unread;
+    state.is_followed = value.is_followed;
   }
   return record;
 }
@@ -76,7 +77,8 @@ Record encode_snapshot(const Key& key, const Snapshot& snapshot, base::WallMs no
                                .state_epoch = snapshot.state.state_epoch,
                                .create_timestamp = snapshot.created_ms,
                                .write_timestamp = now,
-                               .unread = snapshot.is_unread});
+                               .unread = snapshot.is_unread,
+                               .is_followed = snapshot.state.is_followed});
 }
 
 Record encode_update(const Key& key, std::int32_t snapshot_epoch, const State& change) {

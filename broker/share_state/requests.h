@@ -40,6 +40,13 @@ struct StateBatch {
   DeliveryState state = DeliveryState::kAvailable;
   std::int16_t delivery_count = 0;
   base::WallMs not_before_ms = 0;  // The records are not redelivered before this time.
+  // The fields below need base::kLossLevel.
+  // This is the whole length of the lock or the delay, or 0 if the group's configs bound it.
+  std::int32_t duration_ms = 0;
+  // It orders the changes of a lock, which leave the count and the state as they are.
+  std::int32_t revision = 0;
+  base::Uuid holder_id;  // Unless it is zero, this caller holds the records until `not_before_ms`.
+  std::string reason;    // The consumer gave it when it rejected these Archiving records.
 
   friend bool operator==(const StateBatch&, const StateBatch&) = default;
 };
@@ -64,6 +71,9 @@ struct State {
   // This is the leader epoch of the record before the window's end, which shows whether the log
   // still has that record. A write changes it only if it reaches the end or replaces the state.
   base::LeaderEpoch last_record_epoch = kUnknownRecordEpoch;
+  // A cluster link has initialized the state, and no worker has used it since. Only an
+  // initialization sets this, from base::kLossLevel on, and only a summary tells it.
+  bool is_followed = false;
 
   friend bool operator==(const State&, const State&) = default;
 };
@@ -78,7 +88,7 @@ enum class Operation : std::uint8_t {
   // stored leader epoch.
   kRead,
   // Merges `batches` into the state: for each offset the higher delivery count wins, then the
-  // higher state, then the later time. The start never falls. It fails as a read does, or with
+  // higher state, revision and time. The start never falls. It fails as a read does, or with
   // FENCED_STATE_EPOCH if the state has another epoch or was not read since its initialization.
   kWrite,
   // Removes the state, and succeeds if there is none.

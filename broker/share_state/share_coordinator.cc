@@ -14,11 +14,8 @@ namespace {
 
 using wire::ErrorCode;
 
-// These are upper bounds for a batch with one snapshot.
+// This is an upper bound for a record batch with one empty snapshot, without the group's ID.
 constexpr std::size_t kSnapshotFixedBytes = 200;
-constexpr std::size_t kSnapshotBytesPerBatch = 31;
-static_assert(kSnapshotFixedBytes + INT16_MAX + limits::kBatchesMax * kSnapshotBytesPerBatch <=
-              limits::kRecordBatchBytesMax);
 
 Result invalid_request(std::string why) {
   return {.error = {.code = ErrorCode::kInvalidRequest, .message = std::move(why)}};
@@ -41,6 +38,7 @@ base::Offset last_offset_of(const State& state) {
 
 State summary_of(const Snapshot& current) {
   State summary = without_batches(current.state);
+  summary.is_followed = current.state.is_followed;
   if (current.is_unread) summary.leader_epoch = base::LeaderEpoch(kAnyEpoch);
   return summary;
 }
@@ -139,7 +137,7 @@ Result ShareCoordinator::decide(const Call& call, Request& request, Output& out)
 
 Result ShareCoordinator::initialize(const Call& call, const Request& request, Output& out) {
   const State& asked = request.state;
-  if (!fits(request.key, 0)) return invalid_request("the group ID is too long");
+  if (!fits(request.key, {})) return invalid_request("the group ID is too long");
   const auto [at, is_new] = states_.try_emplace(request.key);
   Snapshot& current = at->second.current;
   if (is_new) {
@@ -153,6 +151,7 @@ Result ShareCoordinator::initialize(const Call& call, const Request& request, Ou
                    .leader_epoch = base::LeaderEpoch(0),
                    .start = asked.start,
                    .complete_count = asked.start ? 0 : -1};
+  current.state.is_followed = asked.is_followed;
   current.created_ms = call.wall_ms;
   current.is_unread = true;
   save_snapshot(request.key, at->second, call.wall_ms, out);
@@ -198,14 +197,16 @@ Result ShareCoordinator::write(const Call& call, Request& request, Stored& store
   if (change.batches.size() > limits::kBatchesMax) return too_many();
   change.batches = merge({}, change.batches, start);
   auto batches = request.replaces ? change.batches : merge(state.batches, change.batches, start);
-  if (!fits(request.key, std::max(batches.size(), change.batches.size()))) return too_many();
+  if (!fits(request.key, batches) || !fits(request.key, change.batches)) return too_many();
+  const bool is_first_use =
+      (start > state.start || !batches.empty()) && std::exchange(state.is_followed, false);
   state.start = start;
   state.complete_count = change.complete_count;
   state.last_record_epoch = change.last_record_epoch;
   state.batches = std::move(batches);
   change.leader_epoch = state.leader_epoch;
   ++stats_.writes;
-  if (request.replaces) {
+  if (request.replaces || is_first_use) {
     save_snapshot(request.key, stored, call.wall_ms, out);
   } else {
     save(request.key, stored, change, call.wall_ms, out);
@@ -224,7 +225,7 @@ void ShareCoordinator::save(const Key& key, Stored& stored, const State& change,
                             base::WallMs wall_ms, Output& out) {
   stored.current.is_unread = false;
   if (stored.update_count >= config_.updates_per_snapshot &&
-      fits(key, stored.current.state.batches.size())) {
+      fits(key, stored.current.state.batches)) {
     stored.current.created_ms = wall_ms;
     return save_snapshot(key, stored, wall_ms, out);
   }
@@ -249,10 +250,9 @@ void ShareCoordinator::append(Record record, base::WallMs wall_ms, Output& out) 
       {.number = last_append_, .timestamp_ms = wall_ms, .record = std::move(record)});
 }
 
-bool ShareCoordinator::fits(const Key& key, std::size_t batch_count) const {
-  return batch_count <= limits::kBatchesMax &&
-         kSnapshotFixedBytes + key.group.size() + batch_count * kSnapshotBytesPerBatch <=
-             config_.batch_bytes_max;
+bool ShareCoordinator::fits(const Key& key, const std::vector<StateBatch>& batches) const {
+  return batches.size() <= limits::kBatchesMax &&
+         kSnapshotFixedBytes + key.group.size() + encoded_size(batches) <= config_.batch_bytes_max;
 }
 
 // ---- commits
@@ -319,7 +319,7 @@ void ShareCoordinator::step(base::Instant now, base::WallMs wall_ms, const Parti
       at = states_.erase(at);
       continue;
     }
-    all_fit = all_fit && fits(at->first, at->second.current.state.batches.size());
+    all_fit = all_fit && fits(at->first, at->second.current.state.batches);
     ++at;
   }
   // If the topic's limit was lowered below the size of a snapshot, the old records are needed.

@@ -100,7 +100,7 @@ class ShareCoordinator {
   void save(const Key& key, Stored& stored, const State& change, base::WallMs wall_ms, Output& out);
   void save_snapshot(const Key& key, Stored& stored, base::WallMs wall_ms, Output& out);
   void append(Record record, base::WallMs wall_ms, Output& out);
-  bool fits(const Key& key, std::size_t batch_count) const;
+  bool fits(const Key& key, const std::vector<StateBatch>& batches) const;
   bool is_sweep_urgent() const;
   void release(AppendNumber through, const wire::Error& error, Output& out);
 

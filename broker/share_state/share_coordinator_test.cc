@@ -151,7 +151,7 @@ TEST_F(ShareCoordinatorTest, OnlyAReplacingWriteLowersTheStart) {
 }
 
 TEST_F(ShareCoordinatorTest, RefusesWhatItCouldNotStore) {
-  config.batch_bytes_max = 300;
+  config.batch_bytes_max = 275;
   reload();
   initialize(1, {});
   read();

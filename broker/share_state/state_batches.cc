@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 #include <tuple>
+
+#include "broker/share_state/limits.h"
 
 namespace broker::share_state {
 namespace {
@@ -12,7 +15,8 @@ using BatchSpan = std::span<const StateBatch>;
 constexpr base::Offset kBeyondAll{INT64_MAX};
 
 auto priority_of(const StateBatch& batch) {
-  return std::tuple(batch.delivery_count, batch.state, batch.not_before_ms);
+  return std::tie(batch.delivery_count, batch.state, batch.revision, batch.not_before_ms,
+                  batch.duration_ms, batch.holder_id, batch.reason);
 }
 
 bool is_sorted_and_disjoint(BatchSpan batches) {
@@ -28,6 +32,14 @@ base::Offset skip_to(BatchSpan& batches, base::Offset at) {
   return batches.empty() ? kBeyondAll : std::max(at, batches.front().first);
 }
 
+void drop_excess_reasons(std::vector<StateBatch>& batches) {
+  std::size_t size = 0;
+  for (StateBatch& batch : batches) {
+    size += batch.reason.size();
+    if (size > limits::kReasonBytesPerStateMax) std::string().swap(batch.reason);
+  }
+}
+
 // Each of `a` and `b` is sorted and disjoint.
 std::vector<StateBatch> merge_sorted(BatchSpan a, BatchSpan b, base::Offset at) {
   std::vector<StateBatch> merged;
@@ -39,7 +51,7 @@ std::vector<StateBatch> merge_sorted(BatchSpan a, BatchSpan b, base::Offset at) 
       std::swap(a, b);
       std::swap(a_first, b_first);
     }
-    if (a.empty()) return merged;
+    if (a.empty()) break;
     const bool overlaps = a_first == b_first;
     StateBatch piece =
         overlaps && priority_of(b.front()) > priority_of(a.front()) ? b.front() : a.front();
@@ -53,6 +65,8 @@ std::vector<StateBatch> merge_sorted(BatchSpan a, BatchSpan b, base::Offset at) 
     }
     at = piece.last + 1;
   }
+  drop_excess_reasons(merged);
+  return merged;
 }
 
 }  // namespace
@@ -61,6 +75,20 @@ bool is_valid(const StateBatch& batch) {
   return batch.first >= base::Offset(0) && batch.first <= batch.last && batch.last < kBeyondAll &&
          batch.state >= DeliveryState::kAvailable && batch.state <= DeliveryState::kArchived &&
          batch.delivery_count >= 0;
+}
+
+// A tagged field has two bytes for its tag, and then its length.
+std::size_t encoded_size(BatchSpan batches) {
+  std::size_t size = 0;
+  for (const StateBatch& batch : batches) {
+    size += 20;
+    if (batch.not_before_ms != 0) size += 11;
+    if (batch.duration_ms != 0) size += 7;
+    if (batch.revision != 0) size += 7;
+    if (!batch.holder_id.is_zero()) size += 19;
+    if (!batch.reason.empty()) size += 8 + batch.reason.size();
+  }
+  return size;
 }
 
 std::vector<StateBatch> merge(BatchSpan stored, BatchSpan changes,

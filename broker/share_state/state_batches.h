@@ -1,6 +1,7 @@
 // Merges state batches, and converts them from and to the structs of messages and records.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <span>
 #include <utility>
@@ -13,10 +14,14 @@ namespace broker::share_state {
 // Returns whether the offsets, the state and the count are possible.
 bool is_valid(const StateBatch& batch);
 
+// Returns an upper bound for the bytes that the batches take in a record or a request.
+std::size_t encoded_size(std::span<const StateBatch> batches);
+
 // Returns sorted, disjoint batches from `start` on, in which equal neighbours are joined. Each
 // offset gets the highest delivery count that any batch gives it, then the highest state, then the
-// latest time. The order of merges therefore does not matter. All batches must be valid, and
-// `stored` must be a result of this function. `changes` may be in any order, and may overlap.
+// highest revision, then the latest time. The order of merges therefore does not matter. All
+// batches must be valid, and `stored` must be a result of this function. `changes` may be in any
+// order, and may overlap. Reasons beyond kReasonBytesPerStateMax are left out.
 std::vector<StateBatch> merge(std::span<const StateBatch> stored,
                               std::span<const StateBatch> changes,
                               std::optional<base::Offset> start);
@@ -30,7 +35,11 @@ std::vector<StateBatch> batches_from_wire(const std::vector<WireBatch>& from) {
                   .last = base::Offset(batch.last_offset),
                   .state = static_cast<DeliveryState>(batch.delivery_state),
                   .delivery_count = batch.delivery_count,
-                  .not_before_ms = batch.not_before_ms});
+                  .not_before_ms = batch.not_before_ms,
+                  .duration_ms = batch.duration_ms,
+                  .revision = batch.revision,
+                  .holder_id = batch.holder_id,
+                  .reason = batch.reason});
   }
   return to;
 }
@@ -43,7 +52,11 @@ void batches_to_wire(const std::vector<StateBatch>& from, std::vector<WireBatch>
                   .last_offset = batch.last.value(),
                   .delivery_state = std::to_underlying(batch.state),
                   .delivery_count = batch.delivery_count,
-                  .not_before_ms = batch.not_before_ms});
+                  .not_before_ms = batch.not_before_ms,
+                  .duration_ms = batch.duration_ms,
+                  .revision = batch.revision,
+                  .holder_id = batch.holder_id,
+                  .reason = batch.reason});
   }
 }
 

@@ -7,6 +7,8 @@
 #include <map>
 #include <tuple>
 
+#include "broker/share_state/limits.h"
+#include "broker/share_state/record_codec.h"
 #include "common/base/random.h"
 
 namespace broker::share_state {
@@ -67,6 +69,37 @@ TEST(StateBatches, MergeAgreesWithAValuePerOffset) {
       ASSERT_EQ(stored, expected) << "round " << round;
     }
   }
+}
+
+TEST(StateBatches, RevisionWinsOverTime) {
+  const Batches held = {batch_of(0, 0, 0, 1, 99)};
+  Batches released = {batch_of(0, 0, 0, 1)};
+  released[0].revision = 1;
+  EXPECT_EQ(merge(held, released, {}), released);
+  EXPECT_EQ(merge(released, held, {}), released);
+}
+
+TEST(StateBatches, BoundsTheReasonsAndKnowsTheSizeOfARecord) {
+  Batches changes;
+  for (std::int64_t at = 0; at < 200; at += 2) {
+    changes.push_back({base::Offset(at),
+                       base::Offset(at),
+                       DeliveryState::kArchiving,
+                       1,
+                       2,
+                       3,
+                       4,
+                       {5, 6},
+                       std::string(1024, 'r')});
+  }
+  const State state{.batches = merge({}, changes, {})};
+  const std::size_t kept = limits::kReasonBytesPerStateMax / 1024;
+  EXPECT_EQ(state.batches.at(kept - 1), changes[kept - 1]);
+  EXPECT_EQ(state.batches.at(kept).reason, "");
+  const Record record = encode_update({}, 0, state);
+  EXPECT_EQ(decode_record(record.key, record.value).value.state.batches, state.batches);
+  EXPECT_LE(record.value->size() - encode_update({}, 0, {}).value->size(),
+            encoded_size(state.batches));
 }
 
 }  // namespace

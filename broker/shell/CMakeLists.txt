@@ -2,7 +2,8 @@ moldau_library(broker_shell
   SOURCES access_metrics.cc admin_pages.cc backup_metrics.cc broker_metrics.cc bucket_access.cc fetched_keys.cc
     group_metrics.cc held_partitions.cc link_metrics.cc
     high_watermarks.cc kafka_names.cc key_set_download.cc keyring.cc lag_series.cc listening.cc real_broker.cc
-    remote_read_metrics.cc share_partition_metrics.cc source_credentials.cc telemetry_metrics.cc tier_metrics.cc topic_traffic.cc
+    remote_read_metrics.cc share_backlogs.cc share_partition_metrics.cc source_credentials.cc
+    telemetry_metrics.cc tier_metrics.cc topic_traffic.cc
   DEPS broker host host_s3 config)
 
 # Apart, as it needs gRPC: `moldau dev` with one process links none.

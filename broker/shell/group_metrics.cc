@@ -14,6 +14,7 @@
 #include "broker/shell/awaited.h"
 #include "broker/shell/high_watermarks.h"
 #include "broker/shell/lag_series.h"
+#include "broker/shell/share_backlogs.h"
 
 namespace broker::shell {
 namespace {
@@ -147,7 +148,9 @@ std::vector<GroupOffsets> read_offsets(Node& node, std::vector<group::ListedGrou
                                        const meta::Image& image) {
   std::vector<GroupOffsets> groups;
   groups.reserve(listed.size());
-  for (auto& each : listed) groups.push_back({.group = std::move(each.group_id)});
+  for (auto& each : listed)
+    groups.push_back(
+        {.group = std::move(each.group_id), .is_share_group = each.type == kShareType});
   const auto deadline = std::chrono::steady_clock::now() + kOffsetsTimeout;
   std::size_t offsets = 0;
   std::vector<AskedShareGroup> share_groups;
@@ -174,7 +177,7 @@ std::vector<GroupOffsets> read_offsets(Node& node, std::vector<group::ListedGrou
 
 // Touched only by the scrape in progress.
 struct LagScrape {
-  explicit LagScrape(Node& node) : high_watermarks(node) {}
+  explicit LagScrape(Node& node) : high_watermarks(node), backlogs(node) {}
 
   void run(Node& node, const host::Metrics::Emit& emit) {
     const auto image = node.image();
@@ -184,12 +187,14 @@ struct LagScrape {
     for (const GroupOffsets& each : groups) {
       if (each.committed) wanted.insert(each.committed->begin(), each.committed->end());
     }
-    groups_unknown =
-        emit_lag_series(groups, high_watermarks.of(wanted, *image), kLagSeriesMax, emit);
+    const PartitionOffsets ends = high_watermarks.of(wanted, *image);
+    groups_unknown = emit_lag_series(groups, ends, kLagSeriesMax, emit);
+    backlogs.remind_leaders(groups, ends, *image);
     if (!listing.is_whole) emit_unknown_lag(emit);
   }
 
   HighWatermarks high_watermarks;
+  ShareBacklogs backlogs;
   GroupListing listing;
   std::size_t groups_unknown = 0;
 };

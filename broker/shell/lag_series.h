@@ -22,6 +22,7 @@ using PartitionOffsets = std::map<std::pair<std::string, std::int32_t>, std::int
 struct GroupOffsets {
   std::string group;
   std::optional<PartitionOffsets> committed;  // It has no value if they could not be read.
+  bool is_share_group = false;
 };
 
 // Emits at most `series_max` series of single partitions. Groups that do not fit get one series for

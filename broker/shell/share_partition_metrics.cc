@@ -2,7 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
+#include <limits>
 #include <memory>
+#include <string_view>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "broker/share/core/limits.h"
@@ -15,15 +20,22 @@ using share::QueueGauges;
 constexpr std::array<const char*, share::kAcknowledgeTypeCount> kAcknowledgeTypeLabels = {
     "gap", "accept", "release", "reject", "renew", "unsent"};
 
-// Queues whose dead letters are blocked keep their labels first, because an alert names them.
+// The queues that an alert would name keep their labels first.
 std::vector<QueueGauges> with_bounded_labels(std::vector<QueueGauges> queues) {
   if (queues.size() <= share::limits::kLabeledQueuesMax) return queues;
-  std::ranges::partition(queues, [](const QueueGauges& queue) { return queue.blocked > 0; });
+  std::ranges::sort(queues, std::greater(), [](const QueueGauges& queue) {
+    return std::tuple(queue.blocked > 0, queue.exhausted + queue.rejected + queue.removed > 0,
+                      queue.oldest_age_ms / 60'000, std::string_view(queue.group),
+                      std::string_view(queue.topic));
+  });
   QueueGauges rest;
   for (; queues.size() > share::limits::kLabeledQueuesMax; queues.pop_back()) {
+    rest.oldest_age_ms = std::max(rest.oldest_age_ms, queues.back().oldest_age_ms);
     for (const auto field :
          {&QueueGauges::partitions, &QueueGauges::full_windows, &QueueGauges::acquired,
-          &QueueGauges::delayed, &QueueGauges::archiving, &QueueGauges::blocked}) {
+          &QueueGauges::delayed, &QueueGauges::archiving, &QueueGauges::blocked,
+          &QueueGauges::unknown_ages, &QueueGauges::exhausted, &QueueGauges::rejected,
+          &QueueGauges::removed}) {
       rest.*field += queues.back().*field;
     }
   }
@@ -53,12 +65,43 @@ void add_share_counters(host::Metrics& metrics, const std::vector<const share::S
                    });
 }
 
+void add_backlog_metrics(host::Metrics& metrics,
+                         const std::shared_ptr<std::vector<QueueGauges>>& queues) {
+  metrics.gauges("moldau_share_oldest_record_age_seconds",
+                 "The time since the timestamp of a share group's first unfinished record, in the "
+                 "partition of this leader where it is longest. Records are left out while their "
+                 "producer delays them. NaN means unknown.",
+                 [queues](const host::Metrics::Emit& emit) {
+                   for (const QueueGauges& queue : *queues) {
+                     const bool is_unknown = queue.oldest_age_ms == 0 && queue.unknown_ages > 0;
+                     emit({{"group", queue.group}, {"topic", queue.topic}},
+                          is_unknown ? std::numeric_limits<double>::quiet_NaN()
+                                     : static_cast<double>(queue.oldest_age_ms) / 1000);
+                   }
+                 });
+  metrics.counters(
+      "moldau_share_records_dropped_total",
+      "Records that a share group has finished although no consumer accepted them. The cause is "
+      "delivery_limit, rejected, or removed for offsets that retention or DeleteRecords took.",
+      [queues](const host::Metrics::Emit& emit) {
+        for (const QueueGauges& queue : *queues) {
+          for (const auto& [cause, count] :
+               {std::pair("delivery_limit", queue.exhausted), std::pair("rejected", queue.rejected),
+                std::pair("removed", queue.removed)}) {
+            emit({{"group", queue.group}, {"topic", queue.topic}, {"cause", cause}},
+                 static_cast<double>(count));
+          }
+        }
+      });
+}
+
 }  // namespace
 
 void add_share_partition_metrics(host::Metrics& metrics, const SharePartitions& shares) {
   add_share_counters(metrics, shares.stats());
   const auto queues = std::make_shared<std::vector<QueueGauges>>();
   metrics.before_scrape([&shares, queues] { *queues = with_bounded_labels(shares.gauges()); });
+  add_backlog_metrics(metrics, queues);
   const auto by_queue = [queues](std::int64_t QueueGauges::* field) {
     return [queues, field](const host::Metrics::Emit& emit) {
       for (const QueueGauges& queue : *queues) {
@@ -74,10 +117,11 @@ void add_share_partition_metrics(host::Metrics& metrics, const SharePartitions& 
       "Share partitions that are in use at this leader. Beyond 1,000 pairs of group and "
       "topic, this and the other gauges of share partitions are summed with empty labels.",
       by_queue(&QueueGauges::partitions));
-  metrics.gauges("moldau_share_windows_full",
-                 "Share partitions that deliver no new records, because their window has reached "
-                 "share.partition.max.record.locks.",
-                 by_queue(&QueueGauges::full_windows));
+  metrics.gauges(
+      "moldau_share_windows_full",
+      "Share partitions that deliver no new records, because their unfinished ones have reached "
+      "share.partition.max.record.locks.",
+      by_queue(&QueueGauges::full_windows));
   metrics.gauges("moldau_share_dead_letters_blocked",
                  "Records that wait for a dead-letter topic that cannot be written.",
                  by_queue(&QueueGauges::blocked));

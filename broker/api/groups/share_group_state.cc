@@ -40,6 +40,7 @@ void take_share_state_request(const auto& from, share_state::Request& request) {
     state.state_epoch = from.state_epoch;
     state.start = share_state::start_from_wire(from.start_offset);
   }
+  if constexpr (requires { from.is_followed; }) state.is_followed = from.is_followed;
   if constexpr (requires { from.keeps_existing; }) request.keeps_existing = from.keeps_existing;
   if constexpr (requires { from.state_batches; }) {
     state.complete_count = from.delivery_complete_count;
@@ -51,6 +52,7 @@ void take_share_state_request(const auto& from, share_state::Request& request) {
 
 void put_share_state_result(const share_state::Result& result, auto& to) {
   const share_state::State& state = result.state;
+  if constexpr (requires { to.is_followed; }) to.is_followed = state.is_followed;
   if constexpr (requires { to.stored_state_epoch; }) to.stored_state_epoch = state.state_epoch;
   if constexpr (requires { to.state_batches; }) {
     to.stored_leader_epoch = state.leader_epoch.value();

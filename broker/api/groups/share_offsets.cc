@@ -157,6 +157,7 @@ class ShareOffsetsQuery : public std::enable_shared_from_this<ShareOffsetsQuery>
     if (summary.error.code != ErrorCode::kNone) return fail_share_offset(partition, summary.error);
     const share_state::State& state = summary.state;
     partition.leader_epoch = std::max(state.leader_epoch.value(), 0);  // Kafka shows 0 if unread.
+    partition.moldau_is_followed = state.is_followed;
     if (!state.start) return;
     partition.start_offset = state.start->value();
     if (!wants_lag_ || state.complete_count < 0) return;

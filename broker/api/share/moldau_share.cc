@@ -8,6 +8,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/share/share_items.h"
 #include "broker/share/core/limits.h"
+#include "common/base/level.h"
 #include "common/wire/msg/moldau_share_acknowledge_request.h"
 #include "common/wire/msg/moldau_share_acknowledge_response.h"
 #include "common/wire/msg/moldau_share_describe_request.h"
@@ -34,7 +35,29 @@ wire::Error prepare_holder(const Context& context, const Request& request, share
   if (request.lock_duration_ms > 0) {
     work.lock_duration = std::chrono::milliseconds(request.lock_duration_ms);
   }
-  return resolve_share_items(context, work, share::AcknowledgeType::kUnsent);
+  return resolve_share_items(context, work, share::AcknowledgeType::kRejectWithReason);
+}
+
+wire::Error take_delay_and_reason(const Context& context,
+                                  const wire::MoldauShareAcknowledgeRequest& request,
+                                  share::Request& work) {
+  if (request.delay_ms == 0 && request.reason.empty()) return {};
+  if (context.node.image()->level() < base::kLossLevel) {
+    return {ErrorCode::kUnsupportedVersion,
+            "A delay or a reason needs feature version " + std::to_string(base::kLossLevel) + "."};
+  }
+  if (request.delay_ms < 0 || request.delay_ms > share::limits::kDelayMsMax) {
+    return {ErrorCode::kInvalidRequest, "The delay must be between 0 and " +
+                                            std::to_string(share::limits::kDelayMsMax) + " ms."};
+  }
+  if (request.reason.size() > share::limits::kReasonBytesMax) {
+    return {
+        ErrorCode::kInvalidRequest,
+        "The reason has more than " + std::to_string(share::limits::kReasonBytesMax) + " bytes."};
+  }
+  work.delay_ms = request.delay_ms;
+  if (!request.reason.empty()) work.reason = std::make_shared<std::string>(request.reason);
+  return {};
 }
 
 // A partition that is named twice counts once.
@@ -68,6 +91,9 @@ void set_description(wire::MoldauShareDescribeResponse::PartitionData& out,
   out.acknowledged_count = description.totals.acknowledged;
   out.archiving_count = description.totals.archiving;
   out.archived_count = description.totals.archived;
+  out.is_full = description.is_full;
+  out.oldest_age_ms = description.oldest_age_ms.value_or(-1);
+  out.removed_count = description.removed_count;
   if (!description.dead_letter_error.empty()) out.dead_letter_error = description.dead_letter_error;
   for (const share::Range& range : description.unfinished) {
     auto& entry = out.ranges.emplace_back();
@@ -110,10 +136,12 @@ void moldau_share_receive(Context& context, const wire::MoldauShareReceiveReques
                                                   answer.lock_duration_ms};
     std::vector<io::FileSlice> slices;
     for (share::Item& item : answer.items) {
-      if (!item.is_available && item.read_error.code == ErrorCode::kNone) continue;
+      if (!item.is_available && item.skipped_count == 0 && item.read_error.code == ErrorCode::kNone)
+        continue;
       auto& out = add_share_partition(response, item.id);
       set_own_error(out, item.read_error);
       out.available = item.is_available;
+      out.skipped_count = item.skipped_count;
       set_share_records(out, item, slices);
     }
     to(response, std::move(slices));
@@ -125,6 +153,10 @@ void moldau_share_receive(Context& context, const wire::MoldauShareReceiveReques
 void moldau_share_acknowledge(Context& context, const wire::MoldauShareAcknowledgeRequest& request,
                               Reply<wire::MoldauShareAcknowledgeResponse> reply) {
   share::Request work{.group = request.group_id};
+  if (const auto error = take_delay_and_reason(context, request, work);
+      error.code != ErrorCode::kNone) {
+    return refuse_share_request(reply, error);
+  }
   for (const auto& topic : request.topics) {
     for (const auto& partition : topic.partitions) {
       work.items.push_back({.id = {topic.topic_id, partition.partition_index}});
@@ -153,6 +185,7 @@ void moldau_share_acknowledge(Context& context, const wire::MoldauShareAcknowled
 void moldau_share_describe(Context& context, const wire::MoldauShareDescribeRequest& request,
                            Reply<wire::MoldauShareDescribeResponse> reply) {
   share::Request work = reading_of(request, share::Request::Reading::kDescribe);
+  work.omits_ranges = request.omits_ranges;
   if (const auto error = resolve_share_items(context, work, share::AcknowledgeType::kGap);
       error.code != ErrorCode::kNone) {
     return refuse_share_request(reply, error);

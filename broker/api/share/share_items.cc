@@ -80,7 +80,7 @@ std::size_t held_bytes_of(const share::Request& request) {
 base::Duration charge_share_records(Reactor& reactor, const Quota& quota,
                                     const share::Answer& answer) {
   std::uint64_t bytes = 0;
-  for (const share::Item& item : answer.items) bytes += item.batches.length;
+  for (const share::Item& item : answer.items) bytes += item.records_size();
   reactor.stats->fetch_bytes_out.add(bytes);
   if (!quota || bytes == 0) return {};
   return quota.bucket->use(static_cast<double>(bytes), quota.limit, reactor.executor.now());

@@ -80,11 +80,12 @@ auto& add_share_partition(Response& response, const share::PartitionId& id) {
 
 template <class PartitionData>
 void set_share_records(PartitionData& out, share::Item& item, std::vector<io::FileSlice>& slices) {
-  out.records = wire::Records::of({});
-  if (item.records.empty()) return;
-  out.records =
-      wire::Records::external(item.batches.length, static_cast<std::uint32_t>(slices.size()));
-  slices.push_back(std::move(item.batches));
+  out.records = wire::Records::of(item.excerpt);
+  if (item.batches.length > 0) {
+    out.records =
+        wire::Records::external(item.batches.length, static_cast<std::uint32_t>(slices.size()));
+    slices.push_back(std::move(item.batches));
+  }
   for (const auto& [span, count] : item.records) {
     out.acquired_records.push_back({span.start.value(), span.end.value() - 1, count});
   }

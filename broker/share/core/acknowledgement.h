@@ -18,9 +18,13 @@ enum class AcknowledgeType : std::int8_t {
   kReject = 3,
   kRenew = 4,
   // The holder never passed the record on, so its delivery does not count. Only
-  // MoldauShareAcknowledge has this type.
+  // MoldauShareAcknowledge has this type and the following ones.
   kUnsent = 5,
+  // These use fields of the request. A broker that would ignore those fields refuses the types.
+  kReleaseWithDelay = 6,
+  kRejectWithReason = 7,
 };
+// The metrics count the last two types as kRelease and kReject.
 inline constexpr std::size_t kAcknowledgeTypeCount = 6;
 
 // Covers the offsets from `first` to `last`, both included, as on the wire.

@@ -7,9 +7,31 @@
 
 namespace broker::share::limits {
 
-// A whole batch may be acquired although it ends beyond the window, but the window never grows to
-// more than this multiple of share.partition.max.record.locks. A longer batch is cut.
+// A whole batch may be acquired although the window has no room for it, but the unfinished records
+// never exceed this multiple of share.partition.max.record.locks. A longer batch is cut.
 inline constexpr std::int64_t kWindowOvershoot = 2;
+// They never exceed this number either, so that the state fits into one record.
+inline constexpr std::int64_t kUnfinishedMax = 10'000;
+
+// Finished neighbors stay apart if their outcomes or counts differ. When a window has more such
+// pairs, it joins them and forgets their outcomes.
+inline constexpr std::size_t kFinishedPairsMax = 256;
+
+// A caller without a session gets at most this lock, unless the broker's configs set a maximum.
+inline constexpr std::chrono::hours kLockMax{12};
+// A request with a longer delay or reason gets INVALID_REQUEST.
+inline constexpr std::int32_t kDelayMsMax = 7 * 24 * 3'600'000;
+inline constexpr std::size_t kReasonBytesMax = 1'024;
+
+// The leader does not look into a batch with more bytes, after decompression, or more records. It
+// sends such a batch whole and without delays, and leaves its gaps to the consumer.
+inline constexpr std::size_t kDecodedBytesMax = 16 << 20;
+inline constexpr std::int32_t kDecodedRecordsMax = 200'000;
+// One look at the log starts no further batch once it has decoded so many bytes.
+inline constexpr std::size_t kDecodedBytesPerLookMax = 4 << 20;
+// The reactors share this memory for decoded batches equally, and drop the oldest. Each keeps its
+// latest batch in any case.
+inline constexpr std::size_t kBatchCacheBytesMax = 64 << 20;
 
 // A response has one slice of the log per partition, which includes the batches between those that
 // were acquired. Once it has so many bytes of them, further records wait for the next request.
@@ -41,6 +63,10 @@ inline constexpr std::chrono::seconds kWaitMax{60};
 
 // A share partition without locks, requests and unwritten changes leaves memory after this time.
 inline constexpr std::chrono::seconds kIdleMax{60};
+// With a backlog it stays longer than the time between two scrapes, so that its age has no gaps.
+inline constexpr std::chrono::minutes kIdleWithBacklogMax{5};
+// A queue's counts of dropped records outlast its share partitions by this time, for the alerts.
+inline constexpr std::chrono::minutes kDroppedKeptFor{15};
 
 // The gauges name so many pairs of group and topic per broker. The rest is summed without labels.
 inline constexpr std::size_t kLabeledQueuesMax = 1'000;

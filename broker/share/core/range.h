@@ -15,7 +15,7 @@ namespace broker::share {
 
 using share_state::DeliveryState;
 
-// Locks and delays run on the monotonic clock. The wall clock only carries a delay to the next
+// Locks and delays run on the monotonic clock. The wall clock only carries them to the next
 // leader.
 struct Now {
   base::Instant instant;
@@ -44,6 +44,12 @@ struct Holder {
 };
 using HolderPtr = std::shared_ptr<const Holder>;
 
+using ReasonPtr = std::shared_ptr<const std::string>;
+
+// This delivery count marks finished records whose outcomes were forgotten. It wins every merge at
+// the share coordinator, so they become one batch there too.
+inline constexpr std::int16_t kForgottenCount = INT16_MAX;
+
 // Consecutive offsets that have everything in common.
 struct Range {
   // Says how far the last change is on its way to the share coordinator.
@@ -59,9 +65,14 @@ struct Range {
   std::int16_t delivery_count = 0;
   // This is the end of the lock or of the delay, and the maximum without either.
   base::Instant until = base::Instant::max();
+  // These three are as in share_state::StateBatch.
   base::WallMs not_before_ms = 0;
+  std::int32_t duration_ms = 0;
+  std::int32_t revision = 0;
   HolderPtr holder;
+  ReasonPtr reason;
 
+  bool has_stored_lock() const { return state == DeliveryState::kAcquired && duration_ms > 0; }
   bool is_delayed() const {
     return state == DeliveryState::kAvailable && until != base::Instant::max();
   }
@@ -81,6 +92,12 @@ struct Acquired {
   std::int16_t delivery_count = 0;
 
   friend bool operator==(const Acquired&, const Acquired&) = default;
+};
+
+// Records whose producer has asked for a delay, with the time that is left of it.
+struct Deferred {
+  Span span;
+  std::int32_t delay_ms = 0;
 };
 
 }  // namespace broker::share

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/share/core/limits.h"
+
 namespace broker::share {
 namespace {
 
@@ -12,7 +14,8 @@ bool can_join(const Range& left, const Range& right) {
   return left.state == right.state && left.delivery_count == right.delivery_count &&
          left.until == right.until && left.not_before_ms == right.not_before_ms &&
          left.holder == right.holder && left.is_unsent == right.is_unsent &&
-         left.is_rejected == right.is_rejected &&
+         left.is_rejected == right.is_rejected && left.duration_ms == right.duration_ms &&
+         left.revision == right.revision && left.reason == right.reason &&
          (left.state != DeliveryState::kArchiving || left.progress == right.progress);
 }
 
@@ -68,6 +71,23 @@ void RangeList::settle() {
     }
   }
   ranges_.resize(kept);
+}
+
+void RangeList::forget_outcomes() {
+  if (ranges_.size() <= limits::kFinishedPairsMax) return;
+  std::vector<std::size_t> pairs;
+  for (std::size_t i = 0; i + 1 < ranges_.size(); ++i) {
+    if (ranges_[i].is_finished() && ranges_[i + 1].is_finished()) pairs.push_back(i);
+  }
+  if (pairs.size() <= limits::kFinishedPairsMax) return;
+  for (const std::size_t first : pairs) {
+    for (Range& range : all().subspan(first, 2)) {
+      range = {.span = range.span,
+               .state = DeliveryState::kAcknowledged,
+               .progress = Range::Progress::kChanged,
+               .delivery_count = kForgottenCount};
+    }
+  }
 }
 
 void RangeList::count(const Range& range) {

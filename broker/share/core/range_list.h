@@ -19,6 +19,8 @@ struct Totals {
   std::int64_t acknowledged = 0;
   std::int64_t archiving = 0;
   std::int64_t archived = 0;
+
+  std::int64_t unfinished() const { return available + delayed + acquired + archiving; }
 };
 
 class RangeList {
@@ -40,6 +42,8 @@ class RangeList {
   // Joins equal neighbors, moves the start over finished records, and updates the values below.
   // The owner calls it after each change.
   void settle();
+  // Keeps the list within kFinishedPairsMax. The owner calls settle() before and after it.
+  void forget_outcomes();
 
   const Totals& totals() const { return totals_; }
   std::optional<base::Offset> first_ready() const { return first_ready_; }

@@ -56,7 +56,6 @@ TEST_F(SelectionTest, PassesWhatCannotBeDelivered) {
 TEST_F(SelectionTest, CrossesLongGaps) {
   for (std::int64_t start = 0; start < 5000; start += 50) append(start, start + 50, false);
   append(1'000'000, 1'000'002);
-  EXPECT_EQ(fetch(ann), "");
   EXPECT_EQ(fetch(ann), "1000000-1000001x1");
 }
 
@@ -68,7 +67,7 @@ TEST_F(SelectionTest, IsolatesAPoisonRecord) {
   std::size_t accepted = 0;
   for (int round = 0; round < 100 && window->start().value() < 32; ++round) {
     const auto records = acquire(ann, {.records = 99, .bytes = 9999});
-    window->deliver(*ann, records, now.instant + kLock);
+    window->deliver(*ann, records, terms());
     const bool fails = std::ranges::any_of(records, [](const Acquired& each) {
       return each.span.start.value() <= 5 && each.span.end.value() > 5;
     });
@@ -80,6 +79,50 @@ TEST_F(SelectionTest, IsolatesAPoisonRecord) {
   }
   EXPECT_EQ(accepted, 31u);
   EXPECT_EQ(stats.given_up.value(), 1u);
+}
+
+// Goal: the last delivery has a single record also if it is the second one.
+TEST_F(SelectionTest, IsolatesAtTheLowestLimit) {
+  config.delivery_count_limit = 2;
+  load();
+  append(0, 100);
+  fetch(ann);
+  window->release_all(*ann);
+  EXPECT_EQ(fetch(ann), "0-0x2");
+  EXPECT_EQ(fetch(ann), "1-1x2");
+}
+
+// Goal: the offsets that compaction has removed from a batch are never acquired.
+TEST_F(SelectionTest, PassesGapsInsideABatch) {
+  const RecordRun runs[] = {{span_of(700, 701)}, {span_of(4000, 4002)}};
+  append(0, 5000);
+  log.back().runs = runs;
+  EXPECT_EQ(fetch(ann, 1), "700-700x1");
+  EXPECT_EQ(fetch(ann, 1), "4000-4000x1");
+  EXPECT_EQ(fetch(ann, 1), "4001-4001x1");
+  EXPECT_EQ(window->end().value(), 5000);
+  EXPECT_EQ(window->used(), 3);
+}
+
+// Goal: a producer's delay counts from the timestamp, within the group's maximum and the window.
+TEST_F(SelectionTest, DefersWhatItsProducerDelays) {
+  config.delivery_delay_max_ms = 9000;
+  load();
+  const RecordRun runs[] = {{span_of(0, 1), 5000, now.wall_ms - 1000},
+                            {span_of(1, 2), 5000, now.wall_ms - 5000},
+                            {span_of(2, 3)},
+                            {span_of(3, 500), INT32_MAX, INT64_MAX}};
+  append(0, 500);
+  log.back().runs = runs;
+  EXPECT_EQ(fetch(ann), "1-2x1");
+  EXPECT_EQ(window->oldest_offset().value(), 1);
+  EXPECT_EQ(window->end().value(), 100);
+  pass(std::chrono::milliseconds(3999));
+  EXPECT_EQ(fetch(ann), "");
+  pass(std::chrono::milliseconds(1));
+  EXPECT_EQ(fetch(ann), "0-0x1");
+  pass(std::chrono::seconds(5));
+  EXPECT_EQ(fetch(ann), "3-99x1");
 }
 
 }  // namespace

@@ -2,12 +2,22 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 
 #include "broker/share/core/acknowledgement.h"
 #include "common/base/histogram.h"
 #include "common/base/metric_row.h"
 
 namespace broker::share {
+
+// Counts the records that a group has finished although no consumer accepted them.
+struct Dropped {
+  std::int64_t exhausted = 0;  // They reached the delivery limit.
+  std::int64_t rejected = 0;
+  std::int64_t removed = 0;  // These offsets fell below the start of the log.
+
+  friend bool operator==(const Dropped&, const Dropped&) = default;
+};
 
 struct Stats {
   base::Counter acquired;

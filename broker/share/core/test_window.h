@@ -46,6 +46,8 @@ class WindowTest : public ::testing::Test {
     config.delivery_count_limit = 5;
     config.record_locks_max = 100;
     config.renew_enabled = true;
+    config.stores_locks = true;
+    config.record_lock_duration_ms = 30'000;
     config.redelivery_multiplier = 2;
     config.redelivery_delay_max_ms = 300'000;
     load();
@@ -55,15 +57,15 @@ class WindowTest : public ::testing::Test {
   void load() {
     share_state::State state{.start = stored_start};
     for (const auto& [offset, batch] : stored) state.batches.push_back(batch);
-    window.emplace(state, std::make_shared<config::ShareGroupConfig>(config), stats, now);
+    window.emplace(state, std::make_shared<config::ShareGroupConfig>(config), stats, dropped, now);
   }
 
-  // The coordinator keeps the higher count, then the higher state, then the later time.
+  // The coordinator keeps the higher count, state, revision and time.
   void merge(const share_state::Request& write) {
     if (write.replaces) stored.clear();
     stored_start = write.replaces ? *write.state.start : std::max(stored_start, *write.state.start);
     const auto rank = [](const share_state::StateBatch& batch) {
-      return std::tuple(batch.delivery_count, batch.state, batch.not_before_ms);
+      return std::tuple(batch.delivery_count, batch.state, batch.revision, batch.not_before_ms);
     };
     for (const auto& batch : write.state.batches) {
       for (base::Offset offset = batch.first; offset <= batch.last; offset = offset + 1) {
@@ -82,13 +84,15 @@ class WindowTest : public ::testing::Test {
     window->end_write(true);
   }
 
+  Terms terms() const { return {now, asked.lock, asked.delay_ms, asked.reason}; }
+
   void append(std::int64_t start, std::int64_t end, bool is_deliverable = true) {
     log.push_back({span_of(start, end), kBatchBytes, is_deliverable});
   }
 
   Selection select(Allowance allowance) const {
     const auto from = window->next_offset();
-    Selection selection(*window, from.value_or(base::Offset()), allowance);
+    Selection selection(*window, from.value_or(base::Offset()), allowance, now.wall_ms);
     for (const LogBatch& batch : log) {
       if (from && batch.span.end > *from && !selection.add(batch)) break;
     }
@@ -98,14 +102,15 @@ class WindowTest : public ::testing::Test {
   std::vector<Acquired> acquire(const HolderPtr& holder, Allowance allowance) {
     const Selection selection = select(allowance);
     window->skip(selection.skipped());
-    window->acquire(holder, selection.records());
+    window->defer(selection.deferred(), now);
+    window->acquire(holder, selection.records(), terms());
     return selection.records();
   }
 
   std::string fetch(const HolderPtr& holder, std::int64_t count = 1000, bool is_strict = true) {
     const auto records = acquire(holder, {count, INT32_MAX, is_strict});
     store();
-    window->deliver(*holder, records, now.instant + kLock);
+    window->deliver(*holder, records, terms());
     return text_of(records);
   }
 
@@ -113,7 +118,7 @@ class WindowTest : public ::testing::Test {
                               const std::vector<AcknowledgeType>& types) {
     Acknowledgement one{base::Offset(first), base::Offset(last)};
     for (const AcknowledgeType type : types) one.types.push_back(static_cast<std::int8_t>(type));
-    return window->acknowledge(*holder, {&one, 1}, now, now.instant + kLock).code;
+    return window->acknowledge(*holder, {&one, 1}, terms()).code;
   }
 
   void pass(std::chrono::milliseconds time) {
@@ -123,6 +128,8 @@ class WindowTest : public ::testing::Test {
 
   config::ShareGroupConfig config;
   Stats stats;
+  Dropped dropped;
+  Terms asked{.lock = kLock};
   Now now{base::Instant() + std::chrono::hours(1), 1'700'000'000'000};
   base::Offset stored_start{0};
   std::map<base::Offset, share_state::StateBatch> stored;  // It has one batch per offset.

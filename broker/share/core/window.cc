@@ -15,13 +15,30 @@ namespace {
 using Progress = Range::Progress;
 using wire::ErrorCode;
 
+constexpr std::string_view kIsFinished = "has already been accepted, rejected or given up";
+
+// Makes the range win over what is stored with the same count and state.
+void revise(Range& range) {
+  if (range.revision < INT32_MAX) ++range.revision;
+  range.progress = Progress::kChanged;
+}
+
+void delay(Range& range, Now now, std::int32_t delay_ms) {
+  range.until = now.instant + std::chrono::milliseconds(delay_ms);
+  range.not_before_ms = now.wall_ms + delay_ms;
+  range.progress = Progress::kChanged;
+}
+
 void unlock(Range& range, DeliveryState state) {
+  if (range.has_stored_lock()) revise(range);
   range.state = state;
   range.holder = nullptr;
   range.until = base::Instant::max();
   range.not_before_ms = 0;
+  range.duration_ms = 0;
   // An acquisition is already stored as Available.
   if (state == DeliveryState::kAvailable) return;
+  range.revision = 0;
   range.is_unsent = false;
   range.progress = Progress::kChanged;
 }
@@ -47,8 +64,17 @@ void for_each_run(std::span<const Acknowledgement> acknowledgements, const auto&
   }
 }
 
+AcknowledgeType plain_type_of(AcknowledgeType type) {
+  if (type == AcknowledgeType::kReleaseWithDelay) return AcknowledgeType::kRelease;
+  return type == AcknowledgeType::kRejectWithReason ? AcknowledgeType::kReject : type;
+}
+
 // Returns whether the range already is as the acknowledgement would leave it.
 bool is_redundant(const Range& range, const Holder& holder, AcknowledgeType type) {
+  if (range.is_finished() && range.delivery_count == kForgottenCount) {
+    return type == AcknowledgeType::kGap ||
+           (holder.session == 0 && type != AcknowledgeType::kRenew);
+  }
   if (type == AcknowledgeType::kGap && range.state == DeliveryState::kArchived) {
     return holder.session == 0 || range.delivery_count == 0;
   }
@@ -57,39 +83,35 @@ bool is_redundant(const Range& range, const Holder& holder, AcknowledgeType type
   return type == AcknowledgeType::kReject && range.state >= DeliveryState::kArchiving;
 }
 
-wire::Error about_offset(ErrorCode code, base::Offset offset, std::string_view what) {
+}  // namespace
+
+wire::Error Window::about_offset(ErrorCode code, base::Offset offset, std::string_view what) {
   return {code,
           "The record at offset " + std::to_string(offset.value()) + " " + std::string(what) + "."};
 }
 
-}  // namespace
-
-Window::Window(const share_state::State& stored, ConfigPtr config, Stats& stats, Now now)
+Window::Window(const share_state::State& stored, ConfigPtr config, Stats& stats, Dropped& dropped,
+               Now now)
     : ranges_(*stored.start),
       config_(std::move(config)),
       stats_(stats),
+      dropped_(dropped),
       written_start_(stored.start) {
   for (const auto& batch : stored.batches) restore(batch, now);
   give_up_exhausted();
+  advance(now);
 }
 
-void Window::restore(const share_state::StateBatch& batch, Now now) {
-  if (batch.last.value() == INT64_MAX) return;
-  const bool is_known =
-      batch.state >= DeliveryState::kAcknowledged && batch.state <= DeliveryState::kArchived;
-  for (Range& range : ranges_.isolate({batch.first, batch.last + 1})) {
-    range = {.span = range.span,
-             .state = is_known ? batch.state : DeliveryState::kAvailable,
-             .delivery_count = std::max<std::int16_t>(batch.delivery_count, 0)};
-    // The cause is not stored. A record below the limit can only have been rejected.
-    range.is_rejected = range.state == DeliveryState::kArchiving &&
-                        range.delivery_count < config_->delivery_count_limit;
-    if (range.state != DeliveryState::kAvailable || batch.not_before_ms <= now.wall_ms) continue;
-    // The bound keeps a wrong clock from delaying records for longer than the group allows.
-    range.not_before_ms =
-        std::min(batch.not_before_ms, now.wall_ms + config_->redelivery_delay_max_ms);
-    range.until = now.instant + std::chrono::milliseconds(range.not_before_ms - now.wall_ms);
+std::int64_t Window::used() const {
+  return MUTANT("share-window-counts-finished") ? end() - start() : ranges_.totals().unfinished();
+}
+
+base::Offset Window::oldest_offset() const {
+  for (const Range& range : ranges_.all()) {
+    if (!range.is_finished() && (range.delivery_count > 0 || !range.is_delayed()))
+      return range.span.start;
   }
+  return end();
 }
 
 std::optional<base::Offset> Window::next_offset() const {
@@ -128,7 +150,7 @@ void Window::advance(Now now) {
     if (range.until > now.instant) continue;
     if (range.state == DeliveryState::kAcquired) {
       stats_.locks_expired.add(count_of(range.span));
-      release(range, now);
+      release(range, now, std::nullopt);
     } else {
       unlock(range, DeliveryState::kAvailable);
     }
@@ -136,7 +158,8 @@ void Window::advance(Now now) {
   ranges_.settle();
 }
 
-void Window::acquire(const HolderPtr& holder, std::span<const Acquired> records) {
+void Window::acquire(const HolderPtr& holder, std::span<const Acquired> records,
+                     const Terms& terms) {
   for (const Acquired& each : records) {
     CHECK(each.span.start >= start());
     for (Range& range : ranges_.isolate(each.span)) {
@@ -147,19 +170,36 @@ void Window::acquire(const HolderPtr& holder, std::span<const Acquired> records)
           .progress = MUTANT("share-acquisition-not-written") ? range.progress : Progress::kChanged,
           .is_unsent = true,
           .delivery_count = each.delivery_count,
+          .revision = range.is_unsent ? range.revision : 0,
           .holder = holder};
+      // If this leader ends before the response leaves, nobody has the records. The next leader
+      // then waits only for the group's usual lock.
+      store_lock(range, terms.now,
+                 std::min<base::Duration>(
+                     terms.lock, std::chrono::milliseconds(config_->record_lock_duration_ms)));
     }
   }
   ranges_.settle();
 }
 
-void Window::deliver(const Holder& holder, std::span<const Acquired> records,
-                     base::Instant lock_end) {
+// Kafka's clients forget what they hold when the leader changes, so their locks are not stored.
+void Window::store_lock(Range& range, Now now, base::Duration duration) const {
+  const bool is_allowed = config_->stores_locks || range.has_stored_lock();
+  if (!is_allowed || range.holder->session != 0 || MUTANT("share-lock-not-stored")) return;
+  range.duration_ms = static_cast<std::int32_t>(duration / std::chrono::milliseconds(1));
+  range.not_before_ms = now.wall_ms + range.duration_ms;
+  revise(range);
+}
+
+void Window::deliver(const Holder& holder, std::span<const Acquired> records, const Terms& terms) {
   for (const Acquired& each : records) {
     for (Range& range : ranges_.isolate({each.span.start, std::min(each.span.end, end())})) {
       if (!is_held_by(range, holder) || !range.is_unsent) continue;
       range.is_unsent = false;
-      range.until = MUTANT("share-lock-ends-at-once") ? base::Instant() : lock_end;
+      range.until =
+          MUTANT("share-lock-ends-at-once") ? base::Instant() : terms.now.instant + terms.lock;
+      if (terms.lock > std::chrono::milliseconds(range.duration_ms))
+        store_lock(range, terms.now, terms.lock);
       stats_.acquired.add(count_of(range.span));
       if (range.delivery_count > 1) stats_.redelivered.add(count_of(range.span));
     }
@@ -177,24 +217,30 @@ void Window::withdraw(const Holder& holder, std::span<const Acquired> records) {
 }
 
 wire::Error Window::acknowledge(const Holder& holder,
-                                std::span<const Acknowledgement> acknowledgements, Now now,
-                                base::Instant renewed_lock_end) {
-  advance(now);
+                                std::span<const Acknowledgement> acknowledgements,
+                                const Terms& terms) {
+  advance(terms.now);
   wire::Error error;
   base::Offset checked_end = start();
   for_each_run(acknowledgements, [&](Span span, AcknowledgeType type) {
+    // Kafka ignores offsets below the start, but the caller would believe that it has a lock.
+    if (span.start < start() && type == AcknowledgeType::kRenew && holder.session == 0 &&
+        !MUTANT("share-renews-finished")) {
+      error = about_offset(ErrorCode::kInvalidRecordState, span.start, kIsFinished);
+      return false;
+    }
     span.start = std::max(span.start, start());
     if (span.end <= span.start) return true;
     error = span.start < checked_end
                 ? about_offset(ErrorCode::kInvalidRecordState, span.start, "is acknowledged twice")
-                : check(holder, span, type);
+                : check(holder, span, plain_type_of(type));
     checked_end = span.end;
     return error.code == ErrorCode::kNone;
   });
   if (error.code != ErrorCode::kNone) return error;
   for_each_run(acknowledgements, [&](Span span, AcknowledgeType type) {
     for (Range& range : ranges_.isolate(span)) {
-      if (range.state == DeliveryState::kAcquired) apply(range, type, now, renewed_lock_end);
+      if (range.state == DeliveryState::kAcquired) apply(range, type, terms);
     }
     return true;
   });
@@ -218,7 +264,7 @@ wire::Error Window::check(const Holder& holder, Span span, AcknowledgeType type)
                         range.state == DeliveryState::kAcquired ? "is held by another consumer"
                         : range.state == DeliveryState::kAvailable
                             ? "is no longer held, because its lock has ended"
-                            : "has already been accepted, rejected or given up");
+                            : kIsFinished);
   }
   if (type == AcknowledgeType::kRenew && !config_->renew_enabled) {
     return {ErrorCode::kInvalidRecordState,
@@ -227,20 +273,26 @@ wire::Error Window::check(const Holder& holder, Span span, AcknowledgeType type)
   return {};
 }
 
-void Window::apply(Range& range, AcknowledgeType type, Now now, base::Instant renewed_lock_end) {
-  stats_.acknowledged[static_cast<std::size_t>(type)].add(count_of(range.span));
+void Window::apply(Range& range, AcknowledgeType type, const Terms& terms) {
+  stats_.acknowledged[static_cast<std::size_t>(plain_type_of(type))].add(count_of(range.span));
   switch (type) {
     case AcknowledgeType::kGap:
       return unlock(range, DeliveryState::kArchived);
     case AcknowledgeType::kAccept:
       return unlock(range, DeliveryState::kAcknowledged);
     case AcknowledgeType::kRelease:
-      return release(range, now);
+      return release(range, terms.now, std::nullopt);
+    case AcknowledgeType::kReleaseWithDelay:
+      return release(range, terms.now, terms.delay_ms);
     case AcknowledgeType::kReject:
       return give_up(range, true);
-    case AcknowledgeType::kRenew:
-      range.until = renewed_lock_end;
+    case AcknowledgeType::kRejectWithReason:
+      give_up(range, true);
+      if (range.is_rejected) range.reason = terms.reason;
       return;
+    case AcknowledgeType::kRenew:
+      range.until = terms.now.instant + terms.lock;
+      return store_lock(range, terms.now, terms.lock);
     case AcknowledgeType::kUnsent:
       range.is_unsent = true;
       return unlock(range, DeliveryState::kAvailable);
@@ -249,33 +301,56 @@ void Window::apply(Range& range, AcknowledgeType type, Now now, base::Instant re
 
 void Window::release_all(const Holder& holder) {
   for (Range& range : ranges_.all()) {
-    if (is_held_by(range, holder) && !range.is_unsent) release(range, std::nullopt);
+    if (is_held_by(range, holder) && !range.is_unsent) release(range, {}, 0);
   }
   ranges_.settle();
 }
 
-void Window::release(Range& range, std::optional<Now> delayed_from) {
+void Window::release(Range& range, Now now, std::optional<std::int32_t> delay_ms) {
   if (range.delivery_count >= config_->delivery_count_limit) return give_up(range, false);
   unlock(range, DeliveryState::kAvailable);
-  const std::int32_t delay_ms = config_->redelivery_delay_after(range.delivery_count);
-  if (!delayed_from || delay_ms <= 0) return;
-  range.until = delayed_from->instant + std::chrono::milliseconds(delay_ms);
-  range.not_before_ms = delayed_from->wall_ms + delay_ms;
-  range.progress = Progress::kChanged;
+  range.duration_ms = delay_ms.value_or(0);
+  if (!delay_ms) delay_ms = config_->redelivery_delay_after(range.delivery_count);
+  if (*delay_ms > 0) delay(range, now, *delay_ms);
 }
 
 void Window::give_up(Range& range, bool is_rejected) {
   if (!is_rejected) stats_.given_up.add(count_of(range.span));
+  (is_rejected ? dropped_.rejected : dropped_.exhausted) += range.span.size();
   const bool needs_copy =
       !config_->dead_letter_topic.empty() && !MUTANT("share-archives-without-copy");
   unlock(range, needs_copy ? DeliveryState::kArchiving : DeliveryState::kArchived);
   range.is_rejected = needs_copy && is_rejected;
 }
 
+std::int64_t Window::archive_available(Span span) {
+  std::int64_t count = 0;
+  for (Range& range : ranges_.isolate(span)) {
+    if (range.state != DeliveryState::kAvailable) continue;
+    unlock(range, DeliveryState::kArchived);
+    count += range.span.size();
+  }
+  return count;
+}
+
 void Window::skip(std::span<const Span> spans) {
-  for (const Span& span : spans) {
-    for (Range& range : ranges_.isolate(span)) {
-      if (range.state == DeliveryState::kAvailable) unlock(range, DeliveryState::kArchived);
+  for (const Span& span : spans) archive_available(span);
+  ranges_.settle();
+}
+
+void Window::remove_below(base::Offset log_start) {
+  const std::int64_t count = archive_available({start(), log_start});
+  ranges_.settle();
+  if (MUTANT("share-removal-not-counted")) return;
+  removed_count_ += count;
+  dropped_.removed += count;
+}
+
+void Window::defer(std::span<const Deferred> records, Now now) {
+  for (const Deferred& each : records) {
+    for (Range& range : ranges_.isolate(each.span)) {
+      range.duration_ms = each.delay_ms;
+      delay(range, now, each.delay_ms);
     }
   }
   ranges_.settle();
@@ -285,82 +360,6 @@ void Window::truncate(base::Offset end) {
   ranges_.truncate(end);
   ranges_.settle();
   must_replace_ = true;
-}
-
-void Window::store_sent_counts() {
-  for (Range& range : ranges_.all()) {
-    if (range.state != DeliveryState::kAvailable || !range.is_unsent) continue;
-    range.delivery_count = range.sent_count();
-    range.is_unsent = false;
-    must_replace_ = true;
-  }
-  ranges_.settle();
-}
-
-bool Window::has_changes() const {
-  return ranges_.has_changes() || written_start_ != start() || must_replace_;
-}
-
-wire::Error Window::check_invariants() const {
-  base::Offset next = start();
-  const auto broken = [&](std::string_view what) {
-    return about_offset(ErrorCode::kUnknownServerError, next, what);
-  };
-  if (written_start_ > next && !must_replace_) return broken("is below the stored start offset");
-  for (const Range& range : ranges_.all()) {
-    const bool is_acquired = range.state == DeliveryState::kAcquired;
-    if (range.span.start != next || range.span.size() <= 0)
-      return broken("does not begin the next range");
-    if (is_acquired != (range.holder != nullptr))
-      return broken("has a state that contradicts its holder");
-    if (range.delivery_count < (is_acquired || range.is_unsent ? 1 : 0))
-      return broken("has an impossible delivery count");
-    next = range.span.end;
-  }
-  return {};
-}
-
-share_state::Request Window::begin_write() {
-  is_replacing_ = std::exchange(must_replace_, false);
-  written_start_ = start();
-  share_state::Request write{.operation = share_state::Operation::kWrite,
-                             .replaces = is_replacing_};
-  write.state.start = start();
-  write.state.complete_count = static_cast<std::int32_t>(
-      std::min<std::int64_t>(ranges_.totals().acknowledged + ranges_.totals().archived, INT32_MAX));
-  auto& batches = write.state.batches;
-  for (Range& range : ranges_.all()) {
-    if (range.progress != Progress::kChanged && !is_replacing_) continue;
-    range.progress = Progress::kWriting;
-    const share_state::StateBatch batch{
-        .first = range.span.start,
-        .last = range.span.end - 1,
-        .state = range.state == DeliveryState::kAcquired ? DeliveryState::kAvailable : range.state,
-        .delivery_count = range.delivery_count,
-        .not_before_ms = range.not_before_ms};
-    if (!batches.empty() && batches.back().last + 1 == batch.first &&
-        batches.back().state == batch.state &&
-        batches.back().delivery_count == batch.delivery_count &&
-        batches.back().not_before_ms == batch.not_before_ms) {
-      batches.back().last = batch.last;
-    } else {
-      batches.push_back(batch);
-    }
-  }
-  ranges_.settle();
-  return write;
-}
-
-void Window::end_write(bool is_stored) {
-  for (Range& range : ranges_.all()) {
-    if (!is_stored) range.progress = Progress::kChanged;
-    if (range.progress == Progress::kWriting) range.progress = Progress::kStored;
-  }
-  if (!is_stored) {
-    written_start_.reset();
-    must_replace_ = must_replace_ || is_replacing_;
-  }
-  ranges_.settle();
 }
 
 std::vector<Range> Window::due_dead_letters() const {
@@ -379,6 +378,7 @@ void Window::archive_dead_letters(Span span) {
     if (range.state != DeliveryState::kArchiving) continue;
     if (!config_->dead_letter_topic.empty()) stats_.dead_letters.add(count_of(range.span));
     range.is_rejected = false;
+    range.reason = nullptr;
     unlock(range, DeliveryState::kArchived);
   }
   ranges_.settle();

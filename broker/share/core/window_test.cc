@@ -176,7 +176,7 @@ class RandomWindow : public WindowTest, public ::testing::WithParamInterface<std
   };
 
   void deliver(const HolderPtr& holder, const std::vector<Acquired>& records) {
-    window->deliver(*holder, records, now.instant + kLock);
+    window->deliver(*holder, records, terms());
     for (const auto& [span, count] : records) {
       for (std::int64_t at = span.start.value(); at < span.end.value(); ++at) {
         EXPECT_TRUE(deliverable.contains(at) && !accepted.contains(at)) << at;
@@ -259,10 +259,12 @@ INSTANTIATE_TEST_SUITE_P(Seeds, RandomWindow, ::testing::Range<std::uint64_t>(1,
 
 // Goal: a window that a wrong acquisition has spoiled names the first bad offset.
 TEST_F(WindowTest, FindsBrokenInvariants) {
-  window->acquire(ann, {{Acquired{span_of(5, 7), 0}}});
+  config.stores_locks = false;
+  load();
+  window->acquire(ann, {{Acquired{span_of(5, 7), 0}}}, terms());
   EXPECT_EQ(window->check_invariants().message,
             "The record at offset 5 has an impossible delivery count.");
-  window->acquire(nullptr, {{Acquired{span_of(2, 3), 1}}});
+  window->acquire(nullptr, {{Acquired{span_of(2, 3), 1}}}, terms());
   EXPECT_EQ(window->check_invariants().message,
             "The record at offset 2 has a state that contradicts its holder.");
 }
@@ -272,8 +274,30 @@ TEST_F(WindowTest, AcquiresOnlyAvailableRecords) {
   append(0, 5);
   EXPECT_EQ(fetch(ann), "0-4x1");
   EXPECT_EQ(acknowledge(ann, 0, 1, {kAccept}), ErrorCode::kNone);
-  EXPECT_DEATH(window->acquire(bob, {{Acquired{span_of(4, 6), 2}}}), "is_ready");
-  EXPECT_DEATH(window->acquire(bob, {{Acquired{span_of(0, 1), 2}}}), "start");
+  EXPECT_DEATH(window->acquire(bob, {{Acquired{span_of(4, 6), 2}}}, terms()), "is_ready");
+  EXPECT_DEATH(window->acquire(bob, {{Acquired{span_of(0, 1), 2}}}, terms()), "start");
+}
+
+// Goal: a worker whose record was finished by another one learns that it has no lock.
+TEST_F(WindowTest, RefusesToRenewAFinishedRecord) {
+  append(0, 1);
+  fetch(holder_of(0, 7));
+  pass(kLock);
+  fetch(bob);
+  acknowledge(bob, 0, 0, {kReject});
+  EXPECT_EQ(acknowledge(holder_of(0, 7), 0, 0, {kRenew}), ErrorCode::kInvalidRecordState);
+}
+
+// Goal: each record that nobody accepted is counted once, by its cause.
+TEST_F(WindowTest, CountsWhatItDrops) {
+  append(0, 10);
+  fetch(ann, 4);
+  acknowledge(ann, 1, 3, {kAccept, kReject, kRelease});
+  for (int i = 0; i < 2; ++i) window->remove_below(base::Offset(8));
+  EXPECT_EQ(dropped, (Dropped{.rejected = 1, .removed = 5}));
+  pass(kLock);
+  window->remove_below(base::Offset(8));
+  EXPECT_EQ(dropped.removed, 6);
 }
 
 }  // namespace

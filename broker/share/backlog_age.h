@@ -1,0 +1,35 @@
+// Finds out when the oldest unfinished record of a share partition was written. It reads one batch
+// header when that record has changed, and never waits. It belongs to the share partition's
+// reactor.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "broker/share/log_source.h"
+#include "broker/tier/read/tiered_reader.h"
+
+namespace broker::share {
+
+class BacklogAge {
+ public:
+  BacklogAge(tier::RemoteReader* remote, io::Executor& home) : reader_(remote, home, [] {}) {}
+
+  // If the log cannot be read at once, the last result stays, and a later call goes on.
+  void update(const Window& window, const LogSource& log);
+  bool has_backlog() const { return has_backlog_; }
+  // Returns nothing without a backlog, or if its age is unknown.
+  std::optional<std::int64_t> age_ms(base::WallMs now_ms) const;
+
+ private:
+  void search(const ReadAnswer& answer);
+
+  tier::TieredReader reader_;
+  std::optional<base::Offset> oldest_;
+  base::Offset next_;  // The log has nothing to deliver from `oldest_` to here.
+  bool is_found_ = false;
+  bool has_backlog_ = false;
+  std::optional<base::WallMs> written_ms_;
+};
+
+}  // namespace broker::share
