@@ -117,7 +117,8 @@ void ShareWorker::turn_to_any_broker() {
   client_.drop();
   client_.aim(cluster_.brokers[random_.below(cluster_.brokers.size())]->host());
   session_epoch_ = 0;
-  held_.clear();
+  // Locks without a session are also valid at the next leader.
+  if (subscription_.is_member()) held_.clear();
 }
 
 void ShareWorker::step() {
@@ -130,7 +131,12 @@ void ShareWorker::step() {
   if (!subscription_.is_member()) {
     if (held_.empty()) return receive();
     return acknowledge<wire::MoldauShareAcknowledgeResponse>(
-        wire::MoldauShareAcknowledgeRequest{.group_id = queue_.group, .holder_id = holder_id_}, 0);
+        wire::MoldauShareAcknowledgeRequest{
+            .group_id = queue_.group,
+            .holder_id = holder_id_,
+            .delay_ms = static_cast<std::int32_t>(queue_.release_delay.count()),
+            .reason = queue_.reason},
+        0);
   }
   if (held_.empty() || random_.chance(2, 3)) return share_fetch();
   acknowledge<wire::ShareAcknowledgeResponse>(
@@ -142,8 +148,14 @@ void ShareWorker::step() {
 }
 
 AckType ShareWorker::decide(const Delivery& delivery) {
-  if (delivery.value % kPoisonEvery == 0) return AckType::kRelease;
-  if (delivery.value % kRejectedEvery == 0) return AckType::kReject;
+  const bool has_options = !subscription_.is_member();
+  if (delivery.value % kPoisonEvery == 0) {
+    return has_options && queue_.release_delay.count() > 0 ? AckType::kReleaseWithDelay
+                                                           : AckType::kRelease;
+  }
+  if (delivery.value % kRejectedEvery == 0) {
+    return has_options && !queue_.reason.empty() ? AckType::kRejectWithReason : AckType::kReject;
+  }
   return !is_reliable && random_.chance(1, 10) ? AckType::kRelease : AckType::kAccept;
 }
 
@@ -275,7 +287,8 @@ void ShareWorker::take_records(const auto& data) {
            .value = values[offset],
            .count = range.delivery_count,
            .asked_at = asked_.at,
-           .leadership = asked_.leaderships.at(static_cast<std::size_t>(data.partition_index))});
+           .leadership = asked_.leaderships.at(static_cast<std::size_t>(data.partition_index)),
+           .has_stored_lock = !subscription_.is_member()});
       ledger_.delivered(held_.back());
     }
   }
@@ -296,6 +309,30 @@ void ShareWorker::expect_usual(ErrorCode error, const char* what) {
                                   kInvalidShareSessionEpoch};
   if (std::ranges::count(kUsual, error) > 0) return;
   cluster_.facts.wrong(name_ + ": " + what + " failed with " + std::string(wire::name(error)));
+}
+
+bool SlowWorker::take(std::int64_t offset) {
+  const wire::MoldauShareReceiveRequest request{.group_id = queue_.group,
+                                                .holder_id = id_,
+                                                .max_records = 1,
+                                                .lock_duration_ms = 3'600'000,
+                                                .topics = {{queue_.topic_id, {0}}}};
+  return admin_.insist<wire::MoldauShareReceiveResponse>(
+      request, 0, [offset](const auto& response) {
+        if (response.responses.empty()) return false;
+        const auto& acquired = response.responses[0].partitions.at(0).acquired_records;
+        return !acquired.empty() && acquired[0].first_offset == offset;
+      });
+}
+
+bool SlowWorker::release(std::int64_t offset) {
+  wire::MoldauShareAcknowledgeRequest request{.group_id = queue_.group, .holder_id = id_};
+  request.topics.push_back(
+      {queue_.topic_id, {{0, {{offset, offset, {std::to_underlying(AckType::kRelease)}}}}}});
+  return admin_.insist<wire::MoldauShareAcknowledgeResponse>(request, 0, [](const auto& response) {
+    return !response.responses.empty() &&
+           response.responses[0].partitions.at(0).error_code == ErrorCode::kNone;
+  });
 }
 
 }  // namespace sim

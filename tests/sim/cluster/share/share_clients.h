@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/cluster/clients/insistent_admin.h"
 #include "tests/sim/cluster/clients/keepers.h"
 #include "tests/sim/cluster/share/share_ledger.h"
 
@@ -92,6 +93,20 @@ class ShareWorker {
   std::vector<Delivery> held_;
   Asked asked_;
   bool is_stopped_ = false;
+};
+
+// Holds one record of partition 0 with a lock of an hour. Its calls return whether they succeeded.
+class SlowWorker {
+ public:
+  SlowWorker(InsistentAdmin& admin, const Queue& queue) : admin_(admin), queue_(queue) {}
+
+  bool take(std::int64_t offset);
+  bool release(std::int64_t offset);
+
+ private:
+  InsistentAdmin& admin_;
+  const Queue& queue_;
+  const base::Uuid id_{1, 1};
 };
 
 }  // namespace sim

@@ -6,7 +6,17 @@
 
 namespace sim {
 
+bool ShareLedger::have_clocks_agreed() const {
+  std::set<base::WallMs> times;
+  for (const auto& machine : cluster_.brokers) {
+    if (machine->serving()) times.insert(machine->broker()->node().clock.wall_ms());
+  }
+  has_seen_skew_ = has_seen_skew_ || times.size() > 1;
+  return !has_seen_skew_;
+}
+
 Leadership ShareLedger::leadership_of(const std::string& host, std::int32_t partition) const {
+  have_clocks_agreed();
   for (const auto& machine : cluster_.brokers) {
     if (machine->host() != host || !machine->serving()) continue;
     const auto replica = machine->broker()->node().partitions->find(queue_.topic, partition);
@@ -51,12 +61,22 @@ void ShareLedger::delivered(const Delivery& delivery) {
       seen.at < entry.not_before.at) {
     return wrong(delivery, "comes before the end of its delay");
   }
+  for (const auto& [count, until] : entry.hidden_until) {
+    // Stored times are whole milliseconds.
+    if (count < delivery.count && seen.at + std::chrono::milliseconds(2) < until &&
+        have_clocks_agreed()) {
+      return wrong(delivery, "comes within a stored lock or delay");
+    }
+  }
+  if (delivery.has_stored_lock)
+    entry.hidden_until[delivery.count] = delivery.asked_at + queue_.lock;
   entry.deliveries.emplace(delivery.count, seen);
 }
 
 void ShareLedger::acknowledging(const Delivery& delivery, AckType type) {
-  if (type == AckType::kAccept)
-    entries_[{delivery.partition, delivery.offset}].may_be_accepted = true;
+  Entry& entry = entries_[{delivery.partition, delivery.offset}];
+  if (type == AckType::kAccept) entry.may_be_accepted = true;
+  if (type != AckType::kRenew) entry.hidden_until.erase(delivery.count);
 }
 
 void ShareLedger::acknowledged(const Delivery& delivery, AckType type, base::Instant sent_at) {
@@ -68,7 +88,17 @@ void ShareLedger::acknowledged(const Delivery& delivery, AckType type, base::Ins
     entry.not_before = {sent_at + queue_.redelivery_delay, delivery.leadership};
   }
   if (type == AckType::kAccept && had_lock) entry.is_accepted = true;
-  if ((type == AckType::kAccept || type == AckType::kReject) && !entry.finished_at) {
+  if (type == AckType::kRejectWithReason && had_lock) entry.has_reason = true;
+  if (type == AckType::kReleaseWithDelay && had_lock)
+    entry.hidden_until[delivery.count] = sent_at + queue_.release_delay;
+  if (type == AckType::kRenew && delivery.has_stored_lock) {
+    entry.hidden_until[delivery.count] = sent_at + queue_.lock;
+    if (entry.finished_at && *entry.finished_at < sent_at)
+      wrong(delivery, "was renewed after the record had been finished");
+  }
+  if ((type == AckType::kAccept || type == AckType::kReject ||
+       type == AckType::kRejectWithReason) &&
+      !entry.finished_at) {
     entry.finished_at = now;
   }
 }
@@ -96,6 +126,19 @@ void ShareLedger::check_outcome(const std::set<Value>& dead_letters) {
                                   std::to_string(partition) +
                                   (is_dead ? " is both accepted and a dead letter"
                                            : " is neither accepted nor a dead letter"));
+    }
+  }
+}
+
+void ShareLedger::check_reasons(const std::set<Value>& dead_letters_without_reason) {
+  for (const auto& [at, entry] : entries_) {
+    const auto& values = cluster_.facts.history(queue_.topic, at.first).by_offset();
+    const auto value = values.find(at.second);
+    if (entry.has_reason && value != values.end() &&
+        dead_letters_without_reason.contains(value->second)) {
+      return cluster_.facts.wrong("the dead letter of offset " + std::to_string(at.second) +
+                                  " in partition " + std::to_string(at.first) +
+                                  " lacks its reason");
     }
   }
 }

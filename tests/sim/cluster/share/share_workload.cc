@@ -5,7 +5,9 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/partition/partition.h"
@@ -40,19 +42,26 @@ constexpr std::int8_t kGroupResource = 32;
 constexpr std::int16_t kLeaderOnlyFetch = 10;
 constexpr seconds kShareFaultSpan{20};
 constexpr std::int64_t kRewoundRecords = 5;
+// This is more than twice the smaller of the two windows.
+constexpr std::int64_t kRecordsBehindSlowOne = 250;
+constexpr std::string_view kRejectionReason = "the job names no customer";
 // The partitions below this one have no transactions.
 constexpr std::int32_t kTxnPartition = 2;
 
 // Adds the values of the dead letters, and returns the offset behind them. The dead letter of a
 // deleted record has no value.
 std::int64_t add_dead_letters(const wire::Records& records, std::int64_t position,
-                              std::set<Value>& values) {
+                              std::set<Value>& values, std::set<Value>& without_reason) {
   record::BatchReader batches(records.bytes);
   while (const auto batch = batches.next()) {
     record::RecordReader reader(batch->records(), batch->count());
     for (record::RecordView each; reader.next(each);) {
       if (each.value && each.value->size() >= sizeof(Value)) {
         values.insert(base::load_be<Value>(each.value->data()));
+        if (std::ranges::search(each.headers.bytes(), std::as_bytes(std::span(kRejectionReason)))
+                .empty()) {
+          without_reason.insert(base::load_be<Value>(each.value->data()));
+        }
       }
     }
     position = batch->base_offset().value() + batch->count();
@@ -70,7 +79,9 @@ class ShareRun {
             .partitions = kTxnPartition + (world.random("transactions").chance(1, 2) ? 1 : 0),
             .delivery_limit = static_cast<std::int16_t>(random_.between(2, 5)),
             .lock = milliseconds(random_.between(1'000, 3'000)),
-            .redelivery_delay = milliseconds(random_.chance(1, 2) ? random_.between(50, 500) : 0)},
+            .redelivery_delay = milliseconds(random_.chance(1, 2) ? random_.between(50, 500) : 0),
+            .release_delay = milliseconds(random_.between(1, 2'000)),
+            .reason = std::string(kRejectionReason)},
         mischief_(cluster_, queue_.topic, queue_.partitions),
         admin_(cluster_,
                [this] { return cluster_.brokers[random_.below(cluster_.brokers.size())]->host(); }),
@@ -98,7 +109,7 @@ class ShareRun {
       txn_writer_ = std::make_unique<TxnWriter>(cluster_, queue_.topic, kTxnPartition);
     }
     const auto members = random_.between(2, 4);
-    for (std::int64_t i = 0; i <= members; ++i) add_worker(/*is_member=*/i < members);
+    for (std::int64_t i = 0; i <= members + 1; ++i) add_worker(/*is_member=*/i < members);
     // In the other seeds, the group and the coordinators' topics are created during the faults.
     if (random_.chance(2, 3)) world_.run_for(seconds(2));
     mischief_.start(kShareFaultSpan);
@@ -143,6 +154,7 @@ class ShareRun {
         {"share.partition.max.record.locks", random_.chance(1, 2) ? "100" : "2000"},
         {"moldau.share.redelivery.delay.ms", in_ms(queue_.redelivery_delay)},
         {"moldau.share.redelivery.delay.max.ms", "1000"},
+        {"moldau.share.delivery.delay.max.ms", random_.chance(1, 2) ? "0" : "1000"},
         {"errors.deadletterqueue.topic.name", kDeadLetterTopic},
         {"errors.deadletterqueue.copy.record.enable", "true"}};
     wire::IncrementalAlterConfigsRequest request;
@@ -219,8 +231,10 @@ class ShareRun {
     });
   }
 
-  bool drain() {
-    const auto is_drained = [](std::int64_t /*start*/, std::int64_t lag) { return lag == 0; };
+  bool drain(std::int64_t lag_max = 0) {
+    const auto is_drained = [lag_max](std::int64_t /*start*/, std::int64_t lag) {
+      return lag >= 0 && lag <= lag_max;
+    };
     bool has_drained = false;
     for (int i = 0; i < 3 && !has_drained && !world_.failed(); ++i) {
       has_drained = await_offsets(is_drained);
@@ -246,13 +260,14 @@ class ShareRun {
 
   void check_dead_letters() {
     std::set<Value> dead_letters;
+    std::set<Value> without_reason;
     std::int64_t position = 0;
     std::int64_t end = 1;
     const auto take = [&](const wire::FetchResponse& response) {
       const auto& data = response.responses.at(0).partitions.at(0);
       if (data.error_code != ErrorCode::kNone) return false;
       end = data.high_watermark;
-      position = add_dead_letters(data.records, position, dead_letters);
+      position = add_dead_letters(data.records, position, dead_letters, without_reason);
       return true;
     };
     // Only then does every broker that answers as the leader have all dead letters.
@@ -271,6 +286,7 @@ class ShareRun {
     }
     world_.trace("dead letters", dead_letters.size());
     ledger_.check_outcome(dead_letters);
+    ledger_.check_reasons(without_reason);
   }
 
   // The leaders still have the drained state in memory, and must notice the reset.
@@ -281,7 +297,9 @@ class ShareRun {
     };
     if (!require(world_.run_until(are_idle, seconds(30)), "a worker cannot stop")) return false;
     const auto end = std::ssize(cluster_.facts.history(queue_.topic, 0).by_offset());
-    const std::int64_t start = std::max<std::int64_t>(end - kRewoundRecords, 0);
+    const bool has_slow_job = end > 0 && random_.chance(1, 2);
+    const std::int64_t start =
+        std::max<std::int64_t>(end - (has_slow_job ? kRecordsBehindSlowOne : kRewoundRecords), 0);
     wire::AlterShareGroupOffsetsRequest request{.group_id = queue_.group};
     request.topics.push_back({.topic_name = queue_.topic, .partitions = {{.start_offset = start}}});
     // This is below the start of the log, as for a partition whose state was lost.
@@ -299,8 +317,13 @@ class ShareRun {
     if (!require(is_reset, "the group cannot be rewound")) return false;
     ledger_.reset(0, start);
     ledger_.reset(kTxnPartition, 0);
+    SlowWorker slow(admin_, queue_);
+    if (has_slow_job && !require(slow.take(start), "the first rewound record is not delivered"))
+      return false;
     add_worker(/*is_member=*/random_.chance(1, 2));
     workers_.back()->is_reliable = true;
+    if (has_slow_job && (!drain(1) || !require(slow.release(start), "a long lock has ended")))
+      return false;
     const auto is_read = [&] { return start == end || ledger_.was_delivered(0, start); };
     if (!require(world_.run_until(is_read, seconds(30)), "the rewound records are not delivered") ||
         !drain()) {
