@@ -177,6 +177,7 @@ PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) con
       .is_mirror = topic.is_mirror(),
       .is_resyncing = topic.mirror && topic.mirror->state == meta::MirrorState::kResyncing,
       .promoted_epoch = is_promoted ? std::optional(topic.mirror->promoted_epoch) : std::nullopt,
+      .shared_ids_end = base::ProducerId(is_promoted ? node_.image()->shared_range_end() : 0),
       .restored_epoch = is_restored ? std::optional(topic.tier.restored_epoch) : std::nullopt,
       .has_left_tiering = replica != nullptr && has_left_tiering(*replica, topic, disk_),
       .is_current = is_current_};

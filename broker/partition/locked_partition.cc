@@ -44,6 +44,7 @@ void LockedPartition::apply(const ReplicaState::Transition& transition) {
   // A follower that has left the ISR joins again only when its fetches read the partition.
   if (transition.changes_isr) waiters.take_followers(later.woken);
   if (transition.changes_leadership || transition.changes_mirroring) {
+    if (state.role().is_mirror || state.role().promoted_epoch) partition.mirror.set_linked();
     partition.is_mirror_.store(state.role().is_mirror, std::memory_order_release);
     if (state.as<ReplicaState::Leading>()) {
       log->assign_epoch(state.leader_epoch(), log->end_offset());

@@ -3,6 +3,7 @@
 
 #include "broker/partition/duplicate.h"
 #include "broker/partition/locked_partition.h"
+#include "broker/partition/shared_producer_ids.h"
 #include "common/base/mutant.h"
 
 namespace broker {
@@ -68,7 +69,7 @@ bool admit_batch(LockedPartition& locked, BatchAppend& append, AppendOrigin orig
   append.log_start = locked.log->start_offset();
   const record::BatchView view = *record::BatchView::parse(append.batch);
   if (!view.has_producer_id() || MUTANT("node-checks-no-sequence")) return true;
-  const ProducerVerdict verdict = locked.log->producers().check(view, origin);
+  const ProducerVerdict verdict = check_producer_batch(locked, view, origin);
   if (verdict.gap && is_early(locked, view.producer_id())) {
     append.error = ErrorCode::kNotLeaderOrFollower;
     append.message = locked.partition.name().to_string() +

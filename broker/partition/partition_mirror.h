@@ -27,6 +27,10 @@ class PartitionMirror {
   bool await_mirrored(base::Offset end, io::Executor& home,
                       std::shared_ptr<PartitionListener> listener, std::uint64_t tag);
 
+  // The topic is or was a mirror.
+  bool is_linked() const { return is_linked_.load(std::memory_order_acquire); }
+  void set_linked() { is_linked_.store(true, std::memory_order_release); }
+
   // These count the batches that are with a link's forwarder. Until the last one has returned,
   // later batches take the same way, so that they do not overtake it after a promotion.
   void begin_forwarding() { forwarded_count_.fetch_add(1, std::memory_order_relaxed); }
@@ -36,6 +40,7 @@ class PartitionMirror {
  private:
   Partition& partition_;
   std::atomic<std::uint32_t> forwarded_count_{0};
+  std::atomic<bool> is_linked_{false};
 };
 
 }  // namespace broker

@@ -4,6 +4,7 @@
 
 #include "broker/partition/duplicate.h"
 #include "broker/partition/locked_partition.h"
+#include "broker/partition/shared_producer_ids.h"
 #include "broker/producer/inherited.h"
 #include "broker/producer/log_position.h"
 #include "common/base/mutant.h"
@@ -128,6 +129,15 @@ bool PartitionTxns::has_verified_transaction(base::ProducerId producer_id,
   return is_open_in_leadership(locked, producer_id, epoch);
 }
 
+std::vector<ProducerEntry> PartitionTxns::open_transactions() {
+  LockedPartition locked(partition_);
+  std::vector<ProducerEntry> open;
+  if (locked.state.as<ReplicaState::Leading>() == nullptr) return open;
+  for (const ProducerEntry* entry : locked.log->producers().with_open_transactions())
+    open.push_back(*entry);
+  return open;
+}
+
 base::Bytes PartitionTxns::committed_position(base::ProducerId producer_id) {
   LockedPartition locked(partition_);
   if (locked.state.as<ReplicaState::Leading>() == nullptr) return {};
@@ -181,6 +191,7 @@ std::optional<base::ProducerEpoch> PartitionTxns::unknown_epoch(base::ProducerId
   const ProducerEntry* entry = locked.log->producers().find(producer_id);
   const bool is_unknown =
       entry != nullptr && !locked.state.role().is_mirror &&
+      !may_be_source_producer(locked, producer_id) &&
       entry->coordinator_epoch != kInheritedCoordinatorEpoch &&
       (entry->producer_epoch > epoch || is_open(locked.log->producers(), producer_id, epoch));
   return is_unknown ? entry->producer_epoch : base::ProducerEpoch(-1);
@@ -193,8 +204,9 @@ ProducerVerdict PartitionTxns::check_marker(base::ProducerId producer_id, base::
   if (const ErrorCode error = locked.refusal(); error != ErrorCode::kNone) {
     return {.kind = ProducerVerdict::Kind::kRefused, .error = error};
   }
-  auto verdict = locked.log->producers().check_marker(producer_id, epoch, coordinator_epoch,
-                                                      transaction_version, number);
+  auto verdict = check_producer_marker(locked, producer_id, epoch,
+                                       {.coordinator_epoch = coordinator_epoch, .number = number},
+                                       transaction_version);
   if (verdict.kind != ProducerVerdict::Kind::kRefused) guards(locked).break_all(producer_id);
   return verdict;
 }
@@ -205,9 +217,8 @@ bool PartitionTxns::admit(LockedPartition& locked, const record::BatchView& batc
   if (origin == AppendOrigin::kCoordinator && batch.is_control()) {
     const auto marker = record::parse_end_txn_marker(batch);
     if (!marker) return true;
-    verdict = locked.log->producers().check_marker(batch.producer_id(), batch.producer_epoch(),
-                                                   marker->coordinator_epoch,
-                                                   append.transaction_version, marker->number);
+    verdict = check_producer_marker(locked, batch.producer_id(), batch.producer_epoch(), *marker,
+                                    append.transaction_version);
     if (MUTANT("txn-takes-old-markers")) verdict = {};
     if (verdict.kind != ProducerVerdict::Kind::kRefused)
       guards(locked).break_all(batch.producer_id());

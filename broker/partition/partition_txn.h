@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "broker/partition/append_and_read.h"
 #include "broker/partition/waiters.h"
@@ -36,6 +37,8 @@ class PartitionTxns {
                             std::shared_ptr<PartitionListener> listener, std::uint64_t tag);
   // A transaction of the producer is open here in this epoch, and this leader has written to it.
   bool has_verified_transaction(base::ProducerId producer_id, base::ProducerEpoch epoch);
+  // Returns the producers with an open transaction, or none in a follower or a mirror.
+  std::vector<ProducerEntry> open_transactions();
   // Returns the log_position() of the last committed record, or nothing unless it leads.
   base::Bytes committed_position(base::ProducerId producer_id);
   // Returns the producer's entry if its open transaction has lost its marker. The coordinator has

@@ -208,7 +208,10 @@ void ProducerStates::apply_data(Slot& slot, const record::BatchView& batch) {
     entry.begin_epoch(batch.producer_epoch());
     entry.coordinator_epoch = -1;
   }
-  if (entry.producer_epoch != batch.producer_epoch()) entry.begin_epoch(batch.producer_epoch());
+  // In a promoted topic, another producer with the same ID and epoch may begin at sequence 0.
+  const bool begins_again = batch.base_sequence() == 0 && !follows(entry.last_sequence(), 0);
+  if (entry.producer_epoch != batch.producer_epoch() || begins_again)
+    entry.begin_epoch(batch.producer_epoch());
   // Compaction has removed batches, and perhaps their marker.
   if (batch.has_sequence() && !follows(entry.last_sequence(), batch.base_sequence()))
     entry.ended_number = 0;

@@ -28,7 +28,10 @@ struct PartitionRole {
   bool is_resyncing = false;
   // The topic was a mirror before this leader epoch. Earlier transactions have no coordinator here.
   std::optional<base::LeaderEpoch> promoted_epoch;
-  // The topic was restored from the bucket with this leader epoch, and the same holds.
+  // Both this cluster and the source may have handed out the producer IDs below this one.
+  base::ProducerId shared_ids_end{0};
+  // The topic was restored from the bucket with this leader epoch, which has the same effect on
+  // earlier transactions.
   std::optional<base::LeaderEpoch> restored_epoch;
   // The metadata records that tiering was turned off for this topic at least once.
   bool has_left_tiering = false;

@@ -80,6 +80,12 @@ void set_leader_epoch(base::MutableBytes batch, base::LeaderEpoch epoch) {
   base::store_be(batch.data() + Layout::kLeaderEpoch, epoch.value());
 }
 
+void set_producer_id(base::MutableBytes batch, base::ProducerId id) {
+  CHECK(batch.size() >= kHeaderSize);
+  base::store_be(batch.data() + Layout::kProducerId, id.value());
+  store_crc(batch);
+}
+
 void set_max_timestamp(base::MutableBytes batch, TimestampType type, base::WallMs timestamp) {
   CHECK(batch.size() >= kHeaderSize);
   const auto length = base::load_be<std::int32_t>(batch.data() + Layout::kLength);

@@ -152,6 +152,8 @@ void set_base_offset(base::MutableBytes batch, base::Offset offset);
 void set_leader_epoch(base::MutableBytes batch, base::LeaderEpoch epoch);
 // Sets both and writes the checksum anew: reads the whole batch.
 void set_max_timestamp(base::MutableBytes batch, TimestampType type, base::WallMs timestamp);
+// This updates the checksum too.
+void set_producer_id(base::MutableBytes batch, base::ProducerId id);
 
 // Steps through batches that stand one behind the other.
 //   BatchReader reader(bytes);

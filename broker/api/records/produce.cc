@@ -157,10 +157,7 @@ void ProduceOperation::check_batch(Node& node, Item& item) {
   item.append.acks_none = request_.acks == 0;
   reactor_.stats->batches_in.add(1);
   reactor_.stats->records_in.add(static_cast<std::uint64_t>(view.count()));
-  if ((item.partition->is_mirror() || item.partition->mirror.is_forwarding()) &&
-      is_taken_by_link(item, view)) {
-    return;
-  }
+  if (item.partition->mirror.is_linked() && is_taken_by_link(item, view)) return;
   item.fit = !view.is_transactional() || !needs_verification(item, view);
 }
 

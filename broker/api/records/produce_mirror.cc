@@ -13,6 +13,15 @@ namespace broker::api {
 
 bool ProduceOperation::is_taken_by_link(Item& item, const record::BatchView& batch) {
   const auto image = node_.image();
+  const bool is_forwarded = item.partition->is_mirror() || item.partition->mirror.is_forwarding();
+  const auto id = forwarded_producer_id(*image, batch.producer_id());
+  if (id && !batch.is_transactional()) {
+    // A producer keeps that ID after the promotion, because its sequences go on.
+    const auto has_id = [&](const Log& log) { return log.producers().find(*id) != nullptr; };
+    if (is_forwarded || item.partition->try_log(has_id).value_or(false))
+      record::set_producer_id(item.append.batch, *id);
+  }
+  if (!is_forwarded) return false;
   if (!item.partition->is_mirror()) {
     // The topic has just been promoted, and the forwarder still has earlier batches to append.
     const meta::Topic* topic = image->topic(item.partition->topic_id());

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/level.h"
 #include "common/record/batch_view.h"
 #include "common/wire/mirror_messages.h"
 
@@ -45,7 +46,8 @@ std::optional<MirrorRefusal> lasting_mirror_refusal(const meta::Image& image,
         subject + "The link cannot forward transactions. They succeed once you " + promote + ".",
         true};
   }
-  // No error makes Java or librdkafka ask for another ID; they only raise their epoch.
+  // Before feature version 11, the next leader may not know forwarded_producer_id(). No error makes
+  // Java or librdkafka ask for another ID; they only raise their epoch.
   return MirrorRefusal{wire::ErrorCode::kPolicyViolation,
                        subject + "The link cannot forward batches with the producer ID " +
                            std::to_string(write.producer_id.value()) +
@@ -55,6 +57,16 @@ std::optional<MirrorRefusal> lasting_mirror_refusal(const meta::Image& image,
 }
 
 }  // namespace
+
+std::optional<base::ProducerId> forwarded_producer_id(const meta::Image& image,
+                                                      base::ProducerId id) {
+  if (id.value() < 0 || id.value() >= image.shared_range_end() || image.level() < base::kLossLevel)
+    return std::nullopt;
+  // An ID in this cluster's own range would lift its allocator, so this takes the upper half of the
+  // neighbouring range.
+  const std::int64_t range = meta::producer_id_range(image.next_producer_id()) ^ 1;
+  return base::ProducerId((((2 * range) + 1) << (meta::kProducerIdRangeBits - 1)) + id.value());
+}
 
 std::expected<std::string, MirrorRefusal> link_for_write(const meta::Image& image,
                                                          const MirrorWrite& write) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <optional>
 #include <string>
 
 #include "common/base/ids.h"
@@ -28,6 +29,11 @@ struct MirrorRefusal {
   // not show the message.
   bool is_unexpected = false;
 };
+
+// Returns the ID under which a producer's batches are forwarded, if the source may have handed out
+// its own one too. Every broker derives the same ID, which no allocator reaches.
+std::optional<base::ProducerId> forwarded_producer_id(const meta::Image& image,
+                                                      base::ProducerId id);
 
 // Returns the name of the link that is to forward the batch.
 std::expected<std::string, MirrorRefusal> link_for_write(const meta::Image& image,

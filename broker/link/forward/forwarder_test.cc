@@ -253,6 +253,20 @@ TEST_F(Forwarding, TellsDirectWritesFromForwardedOnes) {
   EXPECT_EQ(activity.quiet_for, 0s);
 }
 
+TEST(MirrorWrite, GivesEarlyProducersIdsOutsideBothClustersRanges) {
+  const auto image = test::MirrorMetadata{.shared_range_end = 1000}.image();
+  const auto id = forwarded_producer_id(*image, base::ProducerId(999));
+  ASSERT_TRUE(id);
+  EXPECT_NE(id, forwarded_producer_id(*image, base::ProducerId(0)));
+  EXPECT_NE(meta::producer_id_range(id->value()), 0);
+  EXPECT_NE(meta::producer_id_range(id->value()),
+            meta::producer_id_range(image->next_producer_id()));
+  for (const int other : {-1, 1000})
+    EXPECT_FALSE(forwarded_producer_id(*image, base::ProducerId(other)));
+  const auto mixed = test::MirrorMetadata{.shared_range_end = 1000, .level = 10}.image();
+  EXPECT_FALSE(forwarded_producer_id(*mixed, base::ProducerId(999)));
+}
+
 TEST(MirrorWrite, IsForwardedOrRefusedWithAdvice) {
   using Code = wire::ErrorCode;
   struct Case {

@@ -14,6 +14,7 @@
 #include "broker/link/forward/forwarder.h"
 #include "broker/membership/metadata_follower.h"
 #include "broker/partition/test_replicas.h"
+#include "common/base/level.h"
 #include "common/client/test_cluster.h"
 #include "common/meta/apply.h"
 #include "common/wire/msg/produce_request.h"
@@ -30,6 +31,7 @@ struct MirrorMetadata {
   std::int32_t leader = 1;
   std::vector<std::int32_t> replicas{1};
   std::int64_t shared_range_end = 0;
+  std::int16_t level = base::kLossLevel;
 
   meta::ImagePtr image() const {
     meta::Builder builder(std::make_shared<meta::Image>(), base::Offset(0), 1);
@@ -57,6 +59,10 @@ struct MirrorMetadata {
     apply([&](proto::Record& out) {
       out.mutable_producer_ids()->set_next_id(std::int64_t{1} << 41);
       out.mutable_producer_ids()->set_shared_range_end(shared_range_end);
+    });
+    apply([&](proto::Record& out) {
+      out.mutable_feature()->set_name("moldau.version");
+      out.mutable_feature()->set_level(level);
     });
     return builder.finish().image;
   }
