@@ -13,9 +13,9 @@
 #include "broker/coordination/share_coordinators.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/hosting/hosting.h"
+#include "broker/link/topic_creation.h"
 #include "broker/membership/controller_client.h"
 #include "broker/membership/recent_losses.h"
-#include "broker/membership/topic_defaults.h"
 #include "broker/replication/leader_check.h"
 #include "common/base/mutant.h"
 #include "common/meta/topic_name.h"
@@ -179,9 +179,8 @@ void create_then_reply(Context& context, Wanted wanted, proto::CreateTopicsReque
                        Reply<wire::MetadataResponse> reply) {
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
-  node.controller->call(
-      proto::methods::kCreateTopics, with_own_defaults(create, node.config), kAutoCreateTimeout,
-      home,
+  create_unless_mirrored(
+      node, create, Creation::kAutomatic, kAutoCreateTimeout, home,
       [&node, &home, &asked = context.use.metadata_asked, wanted = std::move(wanted),
        reply = std::move(reply)](std::expected<proto::CreateTopicsReply, CallError> made) mutable {
         Refusals refusals;

@@ -9,9 +9,10 @@ from harness import wire
 from harness.checks import check, equal
 from harness.link import TIMEOUT, Sites, batches, connect, end_offsets
 from harness.suite import Suite
-from harness.wait import until
+from harness.wait import until, until_equal
 from link.clients import QUICK, Transactor, Writer, check_exactly_once, check_in_order, read_all, refusal, write
-from link.steps import create_topic, mirror_all, run_tests, two_nodes
+from link.steps import await_caught_up, create_topic, mirror_all, run_tests, two_nodes
+from security.peer import Peer
 
 
 def send(producer: Any, topic: str) -> Any:
@@ -27,9 +28,6 @@ def answer_producers(sites: Sites) -> None:
     target = node.bootstrap
     create_topic(sites, source.bootstrap, "orders", 1)
     write(source.bootstrap, ["orders"], 1)
-    create_topic(sites, target, "local", 1)
-    early = Producer({"bootstrap.servers": target, "enable.idempotence": True, **QUICK})
-    equal(send(early, "local"), None, "the error of a write before the link")
     link = mirror_all(sites, source.bootstrap, target)
     link.await_same_logs(source.bootstrap, ["orders"])
 
@@ -44,8 +42,6 @@ def answer_producers(sites: Sites) -> None:
 
     link.run("update", "--forward-writes")
     link.until("a write is forwarded", lambda: refusal(target, "orders") is None)
-    equal(send(early, "orders").code(), KafkaError.POLICY_VIOLATION, "the error of a producer ID from before the link")
-    until("the broker logs the reason", TIMEOUT, lambda: "Restart the producer" in node.whole_log())
     with connect(target) as connection:
         sent = [wire.batch([(b"k", b"%d" % number)]) for number in range(300)]
         connection.send(b"".join(wire.frame(wire.PRODUCE, 7, wire.produce_body("orders", each, acks=0))
@@ -61,6 +57,67 @@ def answer_producers(sites: Sites) -> None:
         connection.send(b"".join(wire.frame(wire.PRODUCE, 7, wire.produce_body("orders", each, acks=0))
                                  for each in sent))
     link.until("what a client sent before it left is forwarded", lambda: end_offsets(target, "orders") == [603])
+
+
+def early_producers_go_on(sites: Sites) -> None:
+    """Both clusters hand out the same IDs. The source's transactional producer has later epochs."""
+    source, target = two_nodes(sites)
+    for node, topic in (source, "orders"), (target, "local"):
+        create_topic(sites, node.bootstrap, topic, 1)
+
+    def commit(producer: Any, topic: str) -> None:
+        producer.begin_transaction()
+        equal(send(producer, topic), None, "the error in a transaction")
+        producer.commit_transaction(TIMEOUT)
+
+    def start_producers(bootstrap: str, topic: str) -> list[Any]:
+        producers = []
+        for _ in range(2):
+            producers.append(Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, **QUICK}))
+            equal(send(producers[-1], topic), None, "the error of a first write")
+        producers.append(Producer({"bootstrap.servers": bootstrap, "transactional.id": "job", **QUICK}))
+        producers[-1].init_transactions(TIMEOUT)
+        commit(producers[-1], topic)
+        return producers
+
+    start_producers(source.bootstrap, "orders")
+    source.restart()
+    start_producers(source.bootstrap, "orders")
+    forwarded, idle, transactional = start_producers(target.bootstrap, "local")
+    link = mirror_all(sites, source.bootstrap, target.bootstrap, "--forward-writes")
+    link.await_same_logs(source.bootstrap, ["orders"])
+    equal(send(forwarded, "orders"), None, "the error of a forwarded write")
+    link.run("failover", "--yes")
+    for _ in range(2):
+        equal([send(forwarded, "orders"), send(idle, "orders")], [None, None], "the errors after the failover")
+        commit(transactional, "orders")
+        target.restart()
+    until_equal("the committed records", TIMEOUT, lambda: len(read_all(target.bootstrap, ["orders"])), 13)
+
+
+def new_topics_are_not_split(sites: Sites) -> None:
+    """The pause stands for the time until the link's next pass."""
+    source, target = two_nodes(sites)
+    link = mirror_all(sites, source.bootstrap, target.bootstrap, "--forward-writes")
+    await_caught_up(link)
+    link.run("pause")
+    create_topic(sites, source.bootstrap, "orders", 1)
+    commands = sites.commands(target.bootstrap)
+
+    def first_use(*topics: str) -> list[int]:
+        answer = Peer(target.port).ask("Metadata", 4, Topics=[{"Name": name} for name in topics],
+                                       AllowAutoTopicCreation=True)
+        return [topic["ErrorCode"] for topic in answer["Topics"]]
+
+    equal(first_use("orders", "own"), [KafkaError.LEADER_NOT_AVAILABLE, 0], "the errors of automatic creation")
+    output = commands.run("topic", "create", "orders", code=1)
+    check("The source of the cluster link dr has this topic" in output, output)
+    link.run("resume")
+    write(target.bootstrap, ["orders"], 1)
+    equal(end_offsets(source.bootstrap, "orders"), [1], "the end at the source")
+    source.stop()
+    equal(first_use("unknown"), [KafkaError.LEADER_NOT_AVAILABLE], "the error without the source")
+    commands.run("topic", "create", "unknown")
 
 
 def promote_under_load(sites: Sites) -> None:
@@ -87,5 +144,7 @@ def promote_under_load(sites: Sites) -> None:
 
 
 def run_producers(suite: Suite, sites: Sites) -> None:
-    run_tests(suite, sites, {"producers: a mirror refuses or forwards each kind of write": answer_producers})
+    run_tests(suite, sites, {"producers: a mirror refuses or forwards each kind of write": answer_producers,
+                             "producers: those from before the link need no restart": early_producers_go_on,
+                             "producers: a new topic of the source is not created twice": new_topics_are_not_split})
     run_tests(suite, sites, {"producers: a promotion causes no error": promote_under_load}, long=True)

@@ -7,8 +7,8 @@
 #include "broker/api/handlers.h"
 #include "broker/api/proto_values.h"
 #include "broker/hosting/hosting.h"
+#include "broker/link/topic_creation.h"
 #include "broker/membership/controller_client.h"
-#include "broker/membership/topic_defaults.h"
 #include "common/wire/msg/create_topics_request.h"
 #include "common/wire/msg/create_topics_response.h"
 
@@ -86,9 +86,8 @@ void create_topics(Context& context, const wire::CreateTopicsRequest& request,
                    Reply<wire::CreateTopicsResponse> reply) {
   Node& node = context.node;
   io::Executor& home = context.reactor.executor;
-  node.controller->call(
-      proto::methods::kCreateTopics, with_own_defaults(topics_to_create(request), node.config),
-      timeout_of(request.timeout_ms), home,
+  create_unless_mirrored(
+      node, topics_to_create(request), Creation::kExplicit, timeout_of(request.timeout_ms), home,
       [&node, &home, request,
        reply = std::move(reply)](std::expected<proto::CreateTopicsReply, CallError> made) mutable {
         const CallError failed = whole_error(made);

@@ -13,8 +13,8 @@
 #include "broker/group/streams/assign/topology.h"
 #include "broker/group/streams/streams_limits.h"
 #include "broker/hosting/hosting.h"
+#include "broker/link/topic_creation.h"
 #include "broker/membership/controller_client.h"
-#include "broker/membership/topic_defaults.h"
 #include "common/base/level.h"
 #include "common/base/text.h"
 #include "common/config/streams_group_config.h"
@@ -113,9 +113,8 @@ void report_streams_topics(Node& node, io::Executor& home, group::StreamsTopicsC
 
 void create_streams_topics(Node& node, io::Executor& home, const group::CreateStreamsTopics& order,
                            group::StreamsTopicsCreated result) {
-  node.controller->call(
-      proto::methods::kCreateTopics, with_own_defaults(streams_topics_request(order), node.config),
-      kStreamsCreateTimeout, home,
+  create_unless_mirrored(
+      node, streams_topics_request(order), Creation::kAutomatic, kStreamsCreateTimeout, home,
       [&node, &home, result = std::move(result)](
           const std::expected<proto::CreateTopicsReply, CallError>& made) mutable {
         result.failure = made ? streams_creation_failure(*made) : made.error().message;
