@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/coordination/gathering.h"
+#include "broker/coordination/hanging_txns.h"
 #include "broker/coordination/shard_table.h"
 #include "broker/coordination/txn_shard.h"
 #include "broker/replication/broker_peers.h"
@@ -51,16 +52,21 @@ TxnCoordinators::TxnCoordinators(Node& node)
                  base::LeaderEpoch leader_epoch) {
             return std::make_shared<TxnShard>(node_, node_.reactor_for(index), std::move(partition),
                                               leader_epoch);
-          })) {}
+          })),
+      hanging_(std::make_unique<HangingTxns>(node)) {}
 
 TxnCoordinators::~TxnCoordinators() = default;
 
 void TxnCoordinators::on_change(const meta::ImagePtr& before, const meta::ImagePtr& after,
                                 const meta::Delta& delta) {
   shards_->on_change(before, after, delta);
+  hanging_->start();
 }
 
-void TxnCoordinators::stop() { shards_->stop(); }
+void TxnCoordinators::stop() {
+  shards_->stop();
+  hanging_->stop();
+}
 
 void TxnCoordinators::ask(const std::string& id, TxnRequest request, io::Executor& back,
                           TxnDone done) {

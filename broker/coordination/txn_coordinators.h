@@ -24,6 +24,7 @@
 
 namespace broker {
 
+class HangingTxns;
 template <class OneShard>
 class ShardTable;
 class TxnShard;
@@ -90,6 +91,7 @@ class TxnCoordinators {
 
   Node& node_;
   std::unique_ptr<ShardTable<TxnShard>> shards_;
+  std::unique_ptr<HangingTxns> hanging_;
 };
 
 }  // namespace broker

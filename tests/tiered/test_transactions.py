@@ -227,6 +227,27 @@ def coordinator_returns_to_a_snapshot(case: str, sites: TieredSites) -> None:
           "the losses")
 
 
+def forgotten_transaction_is_reported(sites: TieredSites) -> None:
+    """Only the coordinator returns to a snapshot, and the producer never uses the partition again."""
+    cluster = sites.new_cluster(2, 1, {**SMALL_COORDINATORS, "transaction.max.timeout.ms": "10000",
+                                       "transaction.abort.timed.out.transaction.cleanup.interval.ms": "100"})
+    cluster.start()
+    commands = sites.commands(cluster.bootstrap)
+    commands.run("topic", "create", "events")
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "job", "log_level": 0,
+                         "transaction.timeout.ms": 10000})
+    producer.init_transactions(WAIT)
+    for topic, to in ("__transaction_state", "1"), ("events", "2"):
+        commands.run("partition", "move", topic, "0", "--to", to, "--yes")
+    snapshot = take_snapshot(sites, cluster.broker(1))
+    begin_with(producer, "forgotten")
+    put_back(cluster.broker(1), snapshot)
+    cluster.broker(1).start()
+    until_equal("the losses", WAIT + 60, lambda: [(loss["topic"], loss["kind"]) for loss in reported(commands)],
+                [("events", "hanging")])
+    commands.run("cluster", "health", code=1)
+
+
 def offline_partition_is_added_after_a_restart(sites: TieredSites) -> None:
     """The coordinator cannot ask the leader of `away`. That holds up neither another partition nor the abort."""
     cluster = sites.new_cluster(2, 1, SMALL_COORDINATORS)
@@ -324,6 +345,7 @@ def run_transactions(suite: Suite, sites: TieredSites) -> None:
     for case in "before the transaction", "within the transaction", "declared":
         sites.run(suite, f"transactions: a producer is fenced after its coordinator's snapshot, {case}",
                   functools.partial(coordinator_returns_to_a_snapshot, case), long=True)
+    sites.run(suite, "transactions: a forgotten one is reported", forgotten_transaction_is_reported, long=True)
     sites.run(suite, "transactions: a restarted coordinator adds an offline partition",
               offline_partition_is_added_after_a_restart, long=True)
     sites.run(suite, "transactions: no batch overtakes an unverified one", no_batch_overtakes_an_unverified_one,
