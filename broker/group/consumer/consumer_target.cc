@@ -109,7 +109,9 @@ void ConsumerRules::make_target(ConsumerGroup& group, Beat& beat) {
   const auto assigned = assign_partitions(
       assignor, members_to_serve(group, topics),
       [&](const PartitionId& at) { return topics.racks(at.topic_id, at.partition); });
+  std::size_t placed_count = 0;
   for (const auto& [member_id, partitions] : assigned) {
+    placed_count += partitions.size();
     const auto known = group.target.find(member_id);
     const bool is_same = known != group.target.end() && known->second == partitions;
     if (!is_same) change(group, member_id, target_of(partitions), beat.records);
@@ -118,7 +120,7 @@ void ConsumerRules::make_target(ConsumerGroup& group, Beat& beat) {
          wire::ConsumerGroupTargetAssignmentMetadataValue{
              .assignment_epoch = group.epoch, .assignment_timestamp = beat.turn.wall_ms},
          beat.records);
-  group.pacer.on_target_computed(beat.turn.now);
+  group.pacer.on_target_computed(beat.turn.now, placed_count);
   ++stats_.rebalances;
 }
 

@@ -13,10 +13,18 @@ namespace {
 // to its size, so that members that join together share one target.
 constexpr std::int64_t kLargeGroup = 200;
 constexpr base::Duration kPausePerMember = std::chrono::microseconds(100);
+// It also grows with the partitions or tasks, by up to 2.5 microseconds for each. This pause leaves
+// most of the reactor's time to its other work.
+constexpr std::int64_t kLargeTarget = 1000;
+constexpr base::Duration kPausePerPlacement = std::chrono::microseconds(50);
+constexpr base::Duration kPauseForCostMax = std::chrono::seconds(5);
 
 }  // namespace
 
-void AssignmentPacer::on_target_computed(base::Instant now) {
+void AssignmentPacer::on_target_computed(base::Instant now, std::size_t placed_count) {
+  pause_for_cost_ =
+      std::min(kPauseForCostMax,
+               (static_cast<std::int64_t>(placed_count) - kLargeTarget) * kPausePerPlacement);
   computed_at_ = now;
   changed_at_ = now;
 }
@@ -26,7 +34,8 @@ std::optional<base::Instant> AssignmentPacer::next_target_at(
   if (!computed_at_) return std::nullopt;
   const base::Duration for_size =
       (static_cast<std::int64_t>(member_count) - kLargeGroup) * kPausePerMember;
-  return *computed_at_ + std::max(for_size, interval_.value_or(default_interval));
+  return *computed_at_ +
+         std::max({for_size, pause_for_cost_, interval_.value_or(default_interval)});
 }
 
 bool AssignmentPacer::must_wait(std::size_t member_count, base::Duration default_interval,

@@ -35,7 +35,8 @@ class AssignmentPacer {
   // The group's own assignment interval replaces `default_interval` from now on.
   void set_interval(base::Duration interval) { interval_ = interval; }
   void on_epoch_raised(base::Instant now) { changed_at_ = now; }
-  void on_target_computed(base::Instant now);
+  // `placed_count` is the number of partitions or tasks in the target, including standby tasks.
+  void on_target_computed(base::Instant now, std::size_t placed_count = 0);
 
   // Returns whether it is too early for the next target.
   bool must_wait(std::size_t member_count, base::Duration default_interval,
@@ -50,6 +51,7 @@ class AssignmentPacer {
   std::optional<base::Duration> interval_;
   std::optional<base::Instant> changed_at_;
   std::optional<base::Instant> computed_at_;
+  base::Duration pause_for_cost_{};
 };
 
 }  // namespace broker::group

@@ -84,6 +84,18 @@ TEST(AssignmentPacer, WaitsForTheIntervalOrTheSizeOfTheGroup) {
   EXPECT_FALSE(pacer.must_wait(1'200, 1s, start + 100ms));
 }
 
+TEST(AssignmentPacer, WaitsLongerAfterACostlyTarget) {
+  const base::Instant start{};
+  AssignmentPacer pacer;
+  pacer.on_target_computed(start, 21'000);
+  EXPECT_TRUE(pacer.must_wait(2, 0s, start + 999ms));
+  EXPECT_FALSE(pacer.must_wait(2, 0s, start + 1s));
+  pacer.on_target_computed(start, 1'000'000);
+  EXPECT_FALSE(pacer.must_wait(2, 0s, start + 5s));
+  pacer.on_target_computed(start, 1'000);
+  EXPECT_FALSE(pacer.must_wait(2, 0s, start));
+}
+
 // Goal: heartbeats are fast only while that helps. Method: each kind of member at several times
 // after a target.
 TEST(AssignmentPacer, ShortensHeartbeatsDuringARebalance) {

@@ -143,7 +143,9 @@ void StreamsRules::make_target(StreamsGroup& group, StreamsBeat& beat) {
   if (group.initial_delay_until && now < *group.initial_delay_until) return;
   group.initial_delay_until.reset();
   if (group.reachable_epoch(beat.settings.assignment_interval, now) == group.target_epoch) return;
+  std::size_t placed_count = 0;
   for (const auto& [member_id, share] : compute_task_target(group, beat.settings.assignor)) {
+    placed_count += share.active.size() + share.standby.size() + share.warmup.size();
     const auto known = group.target.find(member_id);
     if (known != group.target.end() && known->second == share) continue;
     change(group, member_id, target_record_of(share), beat.records);
@@ -152,7 +154,7 @@ void StreamsRules::make_target(StreamsGroup& group, StreamsBeat& beat) {
          wire::StreamsGroupTargetAssignmentMetadataValue{.assignment_epoch = group.epoch,
                                                          .assignment_timestamp = beat.turn.wall_ms},
          beat.records);
-  group.pacer.on_target_computed(now);
+  group.pacer.on_target_computed(now, placed_count);
   ++stats_.rebalances;
   ++stats_.streams_rebalances;
 }
