@@ -13,7 +13,7 @@ from statistics import median
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from bench.grouping import classic, consumers, gap, logs, queues
+from bench.grouping import classic, consumers, gap, growth, logs, queues
 from bench.grouping.common import FIND_COORDINATOR, commit, commit_body, until_ready
 from harness import deps, node as nodes, wire
 from harness.process import kill_all
@@ -41,7 +41,7 @@ def forming(protocol):
 WORKLOADS = {"commits": classic.commits, "classic": forming(classic), "consumer": forming(consumers),
              "transactions": logs.transactions,
              "java-transactions": logs.java_transactions, "compaction": logs.compaction, "load": classic.load,
-             "queues": queues.queues}
+             "queues": queues.queues, "receives": growth.empty_receives, "streams": growth.streams_joins}
 # figure: unit, target of the ratio (at most; at least where more is better), target of ours alone
 FIGURES = {
     "commits, CPU each": ("us", 0.3, None),
@@ -63,6 +63,12 @@ FIGURES = {
     "queue, 100 consumers: CPU per record": ("us", None, None),
     "queue, 100 consumers: records a second": ("", -2, None),
     "queue, a killed consumer's record is delivered again": ("s", None, 1),
+    "empty receive, 200 partitions: CPU": ("ms", None, None),
+    "empty receive, 2,000 partitions: CPU": ("ms", None, None),
+    "empty receive, growth": ("times", None, 15),
+    "20 Streams members join, 1,000 tasks: CPU": ("ms", None, None),
+    "200 Streams members join, 10,000 tasks: CPU": ("ms", None, None),
+    "Streams members join, growth": ("times", None, 15),
 }
 
 
