@@ -1,5 +1,5 @@
 // The I/O interface to the keys that sign tokens. Any thread may use it. The real implementation is
-// broker/shell/fetched_keys.h.
+// broker/shell/security/fetched_keys.h.
 #pragma once
 
 #include <memory>

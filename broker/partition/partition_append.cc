@@ -1,9 +1,9 @@
 // Partition::append(): a leader admits each batch, and writes those that pass together.
 #include <algorithm>
 
-#include "broker/partition/duplicate.h"
 #include "broker/partition/locked_partition.h"
-#include "broker/partition/shared_producer_ids.h"
+#include "broker/partition/producers/duplicate.h"
+#include "broker/partition/producers/shared_producer_ids.h"
 #include "common/base/mutant.h"
 
 namespace broker {

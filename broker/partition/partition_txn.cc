@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "broker/partition/duplicate.h"
 #include "broker/partition/locked_partition.h"
-#include "broker/partition/shared_producer_ids.h"
+#include "broker/partition/producers/duplicate.h"
+#include "broker/partition/producers/shared_producer_ids.h"
 #include "broker/producer/inherited.h"
 #include "broker/producer/log_position.h"
 #include "common/base/mutant.h"

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "broker/shell/bucket_access.h"
-#include "broker/shell/source_credentials.h"
+#include "broker/shell/security/source_credentials.h"
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/tiering.h"
 #include "common/config/number.h"

@@ -12,8 +12,8 @@
 
 #include "broker/broker.h"
 #include "broker/shell/admin_pages.h"
-#include "broker/shell/keyring.h"
 #include "broker/shell/listening.h"
+#include "broker/shell/security/keyring.h"
 #include "common/base/timer_wheel.h"
 #include "common/host/disk/posix_disk.h"
 #include "common/host/reactor/reactor_pool.h"

@@ -1,4 +1,4 @@
-#include "broker/shell/keyring.h"
+#include "broker/shell/security/keyring.h"
 
 #include "common/config/http_tls.h"
 #include "common/host/secret_file.h"

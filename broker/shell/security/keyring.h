@@ -5,7 +5,7 @@
 #include <list>
 #include <map>
 
-#include "broker/shell/fetched_keys.h"
+#include "broker/shell/security/fetched_keys.h"
 #include "common/config/broker_config.h"
 #include "common/host/tls/tls_stream.h"
 #include "common/host/tls/tls_watch.h"

@@ -1,4 +1,4 @@
-#include "broker/partition/duplicate.h"
+#include "broker/partition/producers/duplicate.h"
 
 #include <string>
 

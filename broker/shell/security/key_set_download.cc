@@ -1,4 +1,4 @@
-#include "broker/shell/key_set_download.h"
+#include "broker/shell/security/key_set_download.h"
 
 #include <chrono>
 #include <utility>

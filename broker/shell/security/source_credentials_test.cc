@@ -1,4 +1,4 @@
-#include "broker/shell/source_credentials.h"
+#include "broker/shell/security/source_credentials.h"
 
 #include <gmock/gmock.h>
 #include <sys/stat.h>

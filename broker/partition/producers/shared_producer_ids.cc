@@ -1,4 +1,4 @@
-#include "broker/partition/shared_producer_ids.h"
+#include "broker/partition/producers/shared_producer_ids.h"
 
 #include <limits>
 

@@ -1,10 +1,10 @@
-#include "broker/shell/fetched_keys.h"
+#include "broker/shell/security/fetched_keys.h"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
-#include "broker/shell/key_set_download.h"
+#include "broker/shell/security/key_set_download.h"
 #include "common/host/http/http_client.h"
 #include "common/host/secret_file.h"
 #include "common/host/system_clock.h"
