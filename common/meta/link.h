@@ -35,6 +35,8 @@ struct Link {
   bool reverse = false;
   std::string source_cluster_id;
   std::vector<std::string> retired_topics;
+  bool tier_mirrors = false;
+  bool strict_credentials = false;
   friend bool operator==(const Link&, const Link&) = default;
 };
 using Links = std::map<std::string, Link, std::less<>>;
@@ -87,6 +89,10 @@ constexpr std::int64_t producer_id_range(std::int64_t id) {
   const std::int64_t range = id >> kProducerIdRangeBits;
   return range < kFirstOwnProducerIdRange ? 0 : range;
 }
+
+// Strict credentials must name their source, and keep their secrets in their directory. Only the
+// addresses for which a link has used them since before base::kLossLevel are exempt.
+bool needs_strict_credentials(const Link& link, const Links& existing, int level);
 
 Link link_of(const proto::LinkRecord& record);
 proto::LinkRecord record_of(const Link& link);

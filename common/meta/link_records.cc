@@ -1,13 +1,26 @@
 // Applies LinkRecord, LinkAclRecord and MirrorRecord, and writes links to snapshots.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/level.h"
 #include "common/meta/access.h"
 #include "common/meta/link.h"
 #include "common/meta/records.h"
 
 namespace meta {
+
+bool needs_strict_credentials(const Link& link, const Links& existing, int level) {
+  if (link.credentials.empty() || level < base::kLossLevel) return false;
+  return std::ranges::none_of(existing, [&](const auto& each) {
+    const Link& other = each.second;
+    return !other.strict_credentials && other.credentials == link.credentials &&
+           std::ranges::all_of(link.source, [&](const std::string& address) {
+             return std::ranges::count(other.source, address) > 0;
+           });
+  });
+}
 
 Link link_of(const proto::LinkRecord& record) {
   const auto list = [](const auto& texts) {
@@ -26,7 +39,9 @@ Link link_of(const proto::LinkRecord& record) {
           .paused = record.paused(),
           .reverse = record.reverse(),
           .source_cluster_id = record.source_cluster_id(),
-          .retired_topics = list(record.retired_topics())};
+          .retired_topics = list(record.retired_topics()),
+          .tier_mirrors = record.tier_mirrors(),
+          .strict_credentials = record.strict_credentials()};
 }
 
 proto::LinkRecord record_of(const Link& link) {
@@ -40,6 +55,8 @@ proto::LinkRecord record_of(const Link& link) {
   for (const std::string& each : link.excluded_groups) record.add_excluded_groups(each);
   record.set_acls(link.acls);
   record.set_forward_writes(link.forward_writes);
+  record.set_tier_mirrors(link.tier_mirrors);
+  record.set_strict_credentials(link.strict_credentials);
   record.set_bytes_per_second(link.bytes_per_second);
   record.set_paused(link.paused);
   record.set_reverse(link.reverse);

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/level.h"
 #include "common/config/broker_config.h"
 #include "common/meta/apply.h"
 #include "common/meta/reportable_text.h"
@@ -113,6 +114,10 @@ Verdict<void> check_link_settings(const proto::LinkRecord& link, const meta::Lin
     if (!good) return good;
   }
   if (link.bytes_per_second() < 0) return bad_link_setting("The throttle must not be negative.");
+  if (link.tier_mirrors() && image.level() < base::kLossLevel) {
+    return bad_link_setting("A link that tiers its mirrors needs feature version " +
+                            std::to_string(base::kLossLevel) + ".");
+  }
   return check_link_patterns(link);
 }
 
@@ -140,6 +145,8 @@ Verdict<void> create_link(const proto::LinkRecord& link, const meta::Image& imag
   // The conversion drops `removed`, and the fields that this release does not know.
   meta::Link created = meta::link_of(link);
   created.retired_topics.clear();
+  created.strict_credentials =
+      meta::needs_strict_credentials(created, *image.links(), image.level());
   *out.emplace_back().mutable_link() = meta::record_of(created);
   return {};
 }
@@ -165,6 +172,7 @@ Verdict<void> update_link(const proto::LinkRecord& link, const meta::Image& imag
   }
   after.source_cluster_id = (*before)->source_cluster_id;
   after.retired_topics = (*before)->retired_topics;
+  after.strict_credentials = meta::needs_strict_credentials(after, *image.links(), image.level());
   if (after != **before) *out.emplace_back().mutable_link() = meta::record_of(after);
   return {};
 }

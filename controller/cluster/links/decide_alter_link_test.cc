@@ -45,6 +45,7 @@ TEST_F(DecideLinks, RefusesBadSettings) {
   link.credentials = "team.old-1";
   link.groups = {"any group!*"};
   EXPECT_EQ(alter(AlterLink::CREATE, link), ErrorCode::kNone) << last_message;
+  link.strict_credentials = true;
   EXPECT_EQ(*image->link("other"), link);
 }
 

@@ -68,6 +68,8 @@ void add_to_sums(const proto::MirrorPartitionStatus& status, bool is_mirror, boo
         capped_sum(out.lag_records(), status.source_end_offset() - status.end_offset()));
   }
   out.set_lag_ms(std::max(out.lag_ms(), status.lag_ms()));
+  out.set_skipped_offsets(
+      capped_sum(out.skipped_offsets(), std::max<std::int64_t>(status.skipped_offsets(), 0)));
   out.set_open_transactions(capped_sum(out.open_transactions(), status.open_transactions()));
 }
 

@@ -15,6 +15,7 @@
 #include "controller/cluster/links/decide_links.h"
 #include "controller/cluster/links/limits.h"
 #include "controller/cluster/links/link_rules.h"
+#include "controller/cluster/links/mirror_tiering.h"
 #include "controller/cluster/topics/topic_rules.h"
 
 namespace controller::cluster {
@@ -187,6 +188,8 @@ Verdict<void> MirrorUpdates::check_room_for(std::int64_t partitions) const {
 
 Verdict<void> MirrorUpdates::create(const SourceTopic& source) {
   if (auto room = check_room_for(source.first_offsets_size()); !room) return room;
+  const auto tiering = tiering_records(link_, source, image_, settings_);
+  if (!tiering) return std::unexpected(tiering.error());
   proto::CreateTopicsRequest request;
   auto* wanted = request.add_topics();
   wanted->set_name(source.name());
@@ -208,6 +211,7 @@ Verdict<void> MirrorUpdates::create(const SourceTopic& source) {
     out_.records.push_back(std::move(record));
   }
   replace_configs({}, source);
+  out_.records.insert(out_.records.end(), tiering->begin(), tiering->end());
   const base::Uuid id = meta::from_proto(result.topic_id());
   *out_.records.emplace_back().mutable_mirror() = meta::record_of(
       id, {.link = link_.name,
@@ -259,6 +263,9 @@ Verdict<void> MirrorUpdates::follow(const meta::Topic& topic, const SourceTopic&
     mirror.state = meta::MirrorState::kMirroring;
   }
   replace_configs(topic.configs, source);
+  const auto tiering = tiering_records(link_, source, image_, settings_);
+  if (tiering) out_.records.insert(out_.records.end(), tiering->begin(), tiering->end());
+  if (!tiering) skip("config", source.name() + "/remote.storage.enable", tiering.error().message);
   if (mirror != *topic.mirror) out_.records.push_back(mirror_record(topic, mirror));
   return {};
 }
