@@ -6,6 +6,8 @@
 // expected to have. The coordinator answers UNKNOWN_MEMBER_ID if an offset differs, if a
 // transaction may still change one, or if the group has members. Any client may do this, because
 // the condition only makes the coordinator refuse more.
+//
+// If all its offsets are negative, it removes the stored ones, which readers cannot tell apart.
 #pragma once
 
 #include <algorithm>

@@ -48,7 +48,7 @@ std::vector<bool> find_last_commits(const OffsetsCommitted& response) {
   return is_last;
 }
 
-OffsetsCommitted refused_commit(const CommitOffsets& request, ErrorCode error) {
+OffsetsCommitted answer_for_all(const CommitOffsets& request, ErrorCode error) {
   OffsetsCommitted response;
   for (const auto& partition : request.partitions) {
     response.partitions.push_back({.at = partition.at, .error = error});
@@ -76,6 +76,15 @@ CommittedOffset offset_to_store(const CommitOffsets& request,
 bool is_conditional(const CommitOffsets& request) {
   return request.generation < 0 && !request.producer &&
          request.member_id.starts_with(kConditionalCommitPrefix);
+}
+
+std::vector<TopicPartition> removed_by(const CommitOffsets& request) {
+  std::vector<TopicPartition> removed;
+  for (const auto& partition : request.partitions) {
+    if (partition.offset >= 0 || !is_conditional(request)) return {};
+    removed.push_back(partition.at);
+  }
+  return removed;
 }
 
 bool has_expected_offsets(const CommitOffsets& request, const GroupOffsets& offsets) {
@@ -114,7 +123,7 @@ ErrorCode OffsetRules::check_commit(const Call& call, const CommitOffsets& reque
 
 bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& turn) {
   const auto refuse = [&](ErrorCode error) {
-    turn.answer(call.token, refused_commit(request, error));
+    turn.answer(call.token, answer_for_all(request, error));
     return false;
   };
   Group* group = groups_.find(request.group_id);
@@ -122,6 +131,13 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
   if (refusal != ErrorCode::kNone) return refuse(refusal);
   if (repeats_too_much(request)) {
     return refuse(ErrorCode::kInvalidCommitOffsetSize);
+  }
+
+  if (const auto removed = removed_by(request); group != nullptr && !removed.empty()) {
+    remove(*group, removed, turn);
+    log_.answer_after(group->last_append, call.token, answer_for_all(request, ErrorCode::kNone),
+                      turn);
+    return true;
   }
 
   OffsetsCommitted response;

@@ -65,7 +65,11 @@ TEST(Offsets, ConditionalCommitNeedsTheExpectedOffsetAndNoMembers) {
   EXPECT_EQ(commit(bench, commit_one("g", 80)), ErrorCode::kNone);
   EXPECT_EQ(replace(10, 20), ErrorCode::kUnknownMemberId);
   EXPECT_EQ(fetch(bench, "g").offset, 80);
-  EXPECT_EQ(replace(80, 20), ErrorCode::kNone);
+  EXPECT_EQ(replace(10, -1), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(replace(80, -1), ErrorCode::kNone);
+  EXPECT_TRUE(
+      bench.ask<FetchedOffsets>(FetchOffsets{.group_id = "g", .all = true}, 8).partitions.empty());
+  EXPECT_EQ(replace(-1, 20), ErrorCode::kNone);
   stable(bench);
   EXPECT_EQ(replace(20, 30), ErrorCode::kUnknownMemberId);
   EXPECT_EQ(fetch(bench, "g").offset, 20);
