@@ -3,6 +3,8 @@
 import shutil
 from pathlib import Path
 
+from confluent_kafka import OFFSET_INVALID
+
 from harness.checks import equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
@@ -38,7 +40,7 @@ def truncate_the_source(sites: Sites) -> None:
     write(a, ["orders"], 8, "new")
     commit(a, "idle", "orders", [20])
     commit(a, "busy", "orders", [18])
-    await_offset(b, "busy", 10)  # A failover would keep the lost records, which it has not read.
+    await_offset(b, "busy", 0)  # Its results may be among the records that the mirror lacks.
     link.run("resync", "--yes")
     await_offset(b, "busy", 18)
     link.run("promote", "--yes")
@@ -73,15 +75,25 @@ def reset_during_a_restart(sites: Sites) -> None:
     create_topic(sites, a, "orders", 1)
     write(a, ["orders"], 20)
     commit(a, "replay", "orders", [20])
-    await_caught_up(mirror_all(sites, a, b))
+    commit(a, "deleted", "orders", [20])
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    commit(b, "own", "orders", [7])
+    link.run("pause")
     target.stop()
     commit(a, "replay", "orders", [5])
+    sites.commands(a).run("group", "delete", "deleted", "--yes")
     target.start()
-    await_offset(b, "replay", 5)
+    equal([each["name"] for each in link.json("verify", code=1)["differences"]], ["deleted", "replay"], "the groups")
+    link.run("resume")
+    link.run("promote", "--yes")
+    equal([committed(b, group, "orders")[0][0] for group in ("replay", "deleted", "own")], [5, OFFSET_INVALID, 7],
+          "the offsets after the promotion")
+    link.run("verify")
 
 
 def run_groups(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "groups: offsets stay where the source's log has diverged": truncate_the_source,
         "groups: a failover lowers offsets that a truncated mirror has lost": truncate_the_mirror,
-        "groups: a reset at the source survives a restart here": reset_during_a_restart})
+        "groups: a reset and a deletion at the source survive a restart here": reset_during_a_restart})

@@ -1,10 +1,13 @@
 // The phase of a verification that compares the offsets of groups.
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "broker/link/check/verification.h"
 #include "broker/link/core/limits.h"
+#include "broker/link/sync/group_pass.h"
+#include "broker/link/sync/share_offsets.h"
 #include "common/client/offsets.h"
 #include "common/meta/link_pattern.h"
 
@@ -20,21 +23,55 @@ struct LaggingPosition {
   GroupPosition position;
 };
 
-void find_lagging_positions(const Verification& all, const std::string& group,
-                            const GroupOffsets& source, const GroupOffsets& here,
-                            std::vector<LaggingPosition>& lagging) {
-  const auto image = all.call.node.image();
-  for (const auto& [partition, committed] : source.committed) {
-    const meta::Topic* topic = image->topic(partition.first);
-    if (!is_topic_of(all.call.link, topic) || !all.selects(topic->name) ||
-        image->partition(partition.first, partition.second) == nullptr ||
-        here.unstable.contains(partition)) {
-      continue;
+// A group that has no members here. The listing of a side that lacks it has no coordinator.
+struct ComparedGroup {
+  const admin::ListedGroup& listed_at_source;
+  const admin::ListedGroup& listed_here;
+  GroupOffsets source;
+  const GroupOffsets& here;
+
+  bool may_be_ahead(const meta::Topic& topic, const client::TopicPartition& partition) const {
+    const bool is_at_source = source.committed.contains(partition);
+    if (here.followed.contains(partition)) {
+      return !is_at_source && (!topic.is_mirror() || here.followed.size() < here.committed.size());
     }
-    GroupPosition position{.at_source = committed.offset};
-    if (const auto found = here.committed.find(partition); found != here.committed.end())
-      position.here = found->second.offset;
-    if (is_group_behind(position)) lagging.push_back({&group, partition, position});
+    // A group that the source lacks and the link has not copied is this cluster's own.
+    return !topic.is_mirror() || !listed_here.protocol.empty() || listed_at_source.coordinator < 0;
+  }
+};
+
+void compare_positions(const Verification& all, ComparedGroup group, VerifyLook& look,
+                       std::vector<LaggingPosition>& lagging) {
+  const auto image = all.call.node.image();
+  const std::string& name = group.listed_here.name;
+  const auto compared = [&](const client::TopicPartition& partition) {
+    const bool is_selected = all.selects(partition.first) &&
+                             image->partition(partition.first, partition.second) != nullptr;
+    return is_selected ? followed_topic(all.call.link, *image, partition) : nullptr;
+  };
+  std::set<client::TopicPartition> unstable = group.source.unstable;
+  unstable.insert(group.here.unstable.begin(), group.here.unstable.end());
+  const bool is_share = is_share_group(group.listed_at_source);
+  if (group.source.is_unsupported || (is_share && std::ranges::any_of(unstable, compared)))
+    look.add_unreadable("group", name, {.what = "its start offsets are not available"});
+  if (is_share != is_share_group(group.listed_here))
+    look.found.push_back({{"group", name, "It is a share group in only one of the clusters."}});
+  add_missing_share_starts(all.call.link, *image, group.here, group.source);
+  std::map<client::TopicPartition, GroupPosition> positions;
+  for (const auto& [partition, committed] : group.here.committed)
+    positions[partition] = {.at_source = -1, .here = committed.offset};
+  for (const auto& [partition, committed] : group.source.committed)
+    positions[partition].at_source = committed.offset;
+  for (auto& [partition, position] : positions) {
+    const meta::Topic* topic = compared(partition);
+    if (topic == nullptr || unstable.contains(partition)) continue;
+    position.may_be_ahead = group.may_be_ahead(*topic, partition);
+    if (is_group_behind(position)) {
+      lagging.push_back({&name, partition, position});
+    } else {
+      compare_group(name, partition.first + "-" + std::to_string(partition.second), position,
+                    look.found);
+    }
   }
 }
 
@@ -71,6 +108,20 @@ io::Task<void> look_at_positions(const CheckCall& call, std::vector<LaggingPosit
   }
 }
 
+// A group without a coordinator was not listed, and has no offsets.
+io::Task<std::vector<Try<GroupOffsets>>> read_listed_offsets(client::Client& client,
+                                                             std::vector<admin::ListedGroup> groups,
+                                                             OffsetView view) {
+  std::vector<admin::ListedGroup> listed = groups;
+  std::erase_if(listed, [](const auto& each) { return each.coordinator < 0; });
+  auto found = co_await read_group_offsets(client, std::move(listed), view);
+  std::vector<Try<GroupOffsets>> offsets(groups.size());
+  for (std::size_t i = 0, next = 0; i < groups.size(); ++i) {
+    if (groups[i].coordinator >= 0) offsets[i] = std::move(found[next++]);
+  }
+  co_return offsets;
+}
+
 }  // namespace
 
 io::Task<Try<void>> look_at_groups(const Verification& all, VerifyLook& look) {
@@ -86,33 +137,39 @@ io::Task<Try<void>> look_at_groups(const Verification& all, VerifyLook& look) {
     look.add_unreadable("group", "(in this cluster)", ours->errors.front());
   std::vector<admin::ListedGroup> at_source;
   std::vector<admin::ListedGroup> here;
-  for (const admin::ListedGroup& group : listed->groups) {
-    if (group.name < all.cursor.name || !meta::follows_group(call.link, group.name)) continue;
+  std::map<std::string, std::string> types;
+  for (const admin::ListedGroup& group : listed->groups) types.emplace(group.name, group.type);
+  for (const admin::ListedGroup& group : ours->groups) types.emplace(group.name, group.type);
+  for (const auto& [name, type] : types) {
+    if (name < all.cursor.name || !meta::follows_group(call.link, name)) continue;
     if (look.item_count == kVerifyPageSize) {
-      look.next_page = group.name;
+      look.next_page = name;
       break;
     }
     ++look.item_count;
-    const auto own =
-        std::ranges::lower_bound(ours->groups, group.name, {}, &admin::ListedGroup::name);
-    const bool is_here = own != ours->groups.end() && own->name == group.name;
+    const admin::ListedGroup* theirs = find_listed(listed->groups, name);
+    const admin::ListedGroup* own = find_listed(ours->groups, name);
     // A group that has members here has moved. Without a whole list, an absent one may have as
     // well.
-    if (is_here ? own->state != "Empty" && own->state != "Dead" : !ours->errors.empty()) continue;
-    at_source.push_back(group);
-    if (is_here) here.push_back(*own);
+    if (own != nullptr ? own->state != "Empty" && own->state != "Dead" : !ours->errors.empty())
+      continue;
+    if (theirs == nullptr && !listed->errors.empty()) continue;
+    const admin::ListedGroup absent{.name = name, .type = type};
+    at_source.push_back(theirs != nullptr ? *theirs : absent);
+    here.push_back(own != nullptr ? *own : absent);
   }
-  const auto source_offsets = co_await read_group_offsets(call.source(), at_source);
-  const auto own_offsets = co_await read_group_offsets(call.local(), here);
-  const Try<GroupOffsets> none;
+  // The link can only have copied an offset that the source had before.
+  const auto own_offsets = co_await read_listed_offsets(call.local(), here, OffsetView::kStored);
+  auto source_offsets =
+      co_await read_listed_offsets(call.source(), at_source, OffsetView::kConsumer);
   std::vector<LaggingPosition> lagging;
-  for (std::size_t i = 0, next = 0; i < at_source.size(); ++i) {
-    const std::string& name = at_source[i].name;
-    const auto& own = next < here.size() && here[next].name == name ? own_offsets[next++] : none;
+  for (std::size_t i = 0; i < here.size(); ++i) {
+    const Try<GroupOffsets>& own = own_offsets[i];
     if (source_offsets[i] && own) {
-      find_lagging_positions(all, name, *source_offsets[i], *own, lagging);
+      compare_positions(all, {at_source[i], here[i], std::move(*source_offsets[i]), *own}, look,
+                        lagging);
     } else {
-      look.add_unreadable("group", name, own ? source_offsets[i].error() : own.error());
+      look.add_unreadable("group", here[i].name, own ? source_offsets[i].error() : own.error());
     }
   }
   co_await look_at_positions(call, std::move(lagging), look);

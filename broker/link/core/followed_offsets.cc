@@ -55,7 +55,20 @@ void OffsetHistory::observe(const Sighting& sighting) {
   attempted_ = 0;
 }
 
+bool OffsetHistory::take_renewal(base::Instant now, base::Duration after) {
+  if (now - seen_since_ < after) return false;
+  seen_since_ = now;
+  return true;
+}
+
+bool OffsetHistory::confirm_absence(base::Instant now) {
+  constexpr base::Duration kAbsenceMin = std::chrono::seconds(3);
+  if (!absent_since_) absent_since_ = now;
+  return now - *absent_since_ >= kAbsenceMin;
+}
+
 OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
+  absent_since_.reset();
   const bool is_first = !std::exchange(has_looked_, true);
   if (sighting.here == nullptr) {
     seen_ = 0;
@@ -81,10 +94,8 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
   // An earlier release has stored no mark, without which OffsetFetch does not check the offset.
   constexpr base::Duration kMarkAfter = std::chrono::seconds(5);
   const bool lacks_mark = is_own_ && !sighting.is_marked;
-  if (sighting.now - seen_since_ >= (lacks_mark ? kMarkAfter : sighting.renew_after)) {
-    seen_since_ = sighting.now;
+  if (take_renewal(sighting.now, lacks_mark ? kMarkAfter : sighting.renew_after))
     return Step::kRenew;
-  }
   return here.offset == wanted.offset ? Step::kNothing : Step::kLeave;
 }
 

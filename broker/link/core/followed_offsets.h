@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "common/base/time.h"
@@ -61,6 +62,12 @@ class OffsetHistory {
   std::int64_t within_epoch(const FollowedOffset& source, std::int64_t here,
                             std::int64_t epoch_end);
 
+  // Returns whether the offset here is to be committed again now, so that it does not expire.
+  bool take_renewal(base::Instant now, base::Duration after);
+  // The source has no offset any more. Returns whether that has lasted long enough to show that
+  // its topic is not being deleted, which must leave the mirror's offsets alone.
+  bool confirm_absence(base::Instant now);
+
   // The offset is about to be committed. Whether that succeeded shows at the next sighting.
   void on_commit(const FollowedOffset& offset) { attempted_ = fingerprint(offset); }
   bool is_own() const { return is_own_; }
@@ -78,6 +85,7 @@ class OffsetHistory {
   std::uint64_t seen_ = 0;
   std::uint64_t attempted_ = 0;
   base::Instant seen_since_;
+  std::optional<base::Instant> absent_since_;
   // The group has been here at the source's offset, or beyond it, when that was this one.
   std::int64_t reached_ = -1;
   std::int32_t unclean_epoch_ = 0;

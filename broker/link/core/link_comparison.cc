@@ -179,6 +179,13 @@ bool is_group_behind(const GroupPosition& position) {
 // The message has both offsets, so a group that commits at the source is let go at the next look.
 void compare_group(const std::string& group, const std::string& partition,
                    const GroupPosition& position, Suspicions& found) {
+  if (!position.may_be_ahead && position.here && *position.here > position.at_source) {
+    suspect(found, {"group", group,
+                    "Its offset in " + partition + " is " + std::to_string(*position.here) +
+                        " here and " + (position.at_source < 0 ? "missing" : "lower") +
+                        " at the source, so it may skip records. Reset it here, or exclude it if "
+                        "it has moved."});
+  }
   if (!is_group_behind(position)) return;
   suspect(found, {"group", group,
                   "Its offset in " + partition + " is " + std::to_string(position.at_source) +

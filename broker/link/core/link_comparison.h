@@ -83,11 +83,11 @@ void compare_configs(const std::string& topic, const meta::Configs& source,
 
 // One partition of a group that has no members here.
 struct GroupPosition {
-  std::int64_t at_source = 0;
+  std::int64_t at_source = 0;  // It is -1 if the source has no offset.
   std::optional<std::int64_t> here;
   std::int64_t copied_end = INT64_MAX;
+  bool may_be_ahead = true;  // The group may have consumed here, which explains a later offset.
 };
-// A later offset here is no difference, because a consumer that has moved has committed it.
 bool is_group_behind(const GroupPosition& position);
 void compare_group(const std::string& group, const std::string& partition,
                    const GroupPosition& position, Suspicions& found);

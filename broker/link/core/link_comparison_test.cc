@@ -79,6 +79,9 @@ TEST(LinkComparison, ComparesGroups) {
       {{15, 10, 10}, ""},
       {{7, 5, 10}, "t-0 is 7 at the source and 5 here"},
       {{0, std::nullopt, 0}, "0 at the source and missing here"},
+      {{7, 7, 10, false}, ""},
+      {{7, 9, 10, false}, "9 here and lower at the source"},
+      {{-1, 9, 10, false}, "9 here and missing at the source"},
   };
   for (const auto& [position, message] : cases) {
     Suspicions found;

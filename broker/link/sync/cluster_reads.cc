@@ -66,9 +66,11 @@ void add_offset_answer(client::TopicPartition partition, wire::ErrorCode code, s
   answers.emplace(std::move(partition), std::move(answer));
 }
 
+template <std::int8_t kIsolationLevel>
 admin::Message list_offsets_message(std::int32_t leader, const LeaderQuestions& questions,
                                     std::int32_t timeout_ms) {
-  wire::ListOffsetsRequest request{.replica_id = -1, .timeout_ms = timeout_ms};
+  wire::ListOffsetsRequest request{
+      .replica_id = -1, .isolation_level = kIsolationLevel, .timeout_ms = timeout_ms};
   for (const OffsetQuestion& each : questions) {
     if (request.topics.empty() || request.topics.back().name != each.partition.first)
       request.topics.push_back({.name = each.partition.first});
@@ -279,7 +281,13 @@ void ask_each_partition(const ListedTopic& topic, std::int64_t what,
 io::Task<OffsetAnswers> read_offsets(client::Client& client,
                                      std::vector<OffsetQuestion> questions) {
   return ask_leaders_for_offsets(client, std::move(questions),
-                                 {list_offsets_message, list_offsets_answers});
+                                 {list_offsets_message<0>, list_offsets_answers});
+}
+
+io::Task<OffsetAnswers> read_stable_offsets(client::Client& client,
+                                            std::vector<OffsetQuestion> questions) {
+  return ask_leaders_for_offsets(client, std::move(questions),
+                                 {list_offsets_message<1>, list_offsets_answers});
 }
 
 io::Task<OffsetAnswers> read_epoch_ends(client::Client& client,

@@ -58,9 +58,11 @@ using OffsetAnswers = std::map<client::TopicPartition, client::Try<std::int64_t>
 // Appends a question for each partition of the topic.
 void ask_each_partition(const ListedTopic& topic, std::int64_t what,
                         std::vector<OffsetQuestion>& questions);
-// These three make one attempt, and return an entry for each question. A partition may be named
+// These four make one attempt, and return an entry for each question. A partition may be named
 // once. Returns log start offsets or high watermarks.
 io::Task<OffsetAnswers> read_offsets(client::Client& client, std::vector<OffsetQuestion> questions);
+io::Task<OffsetAnswers> read_stable_offsets(client::Client& client,
+                                            std::vector<OffsetQuestion> questions);
 // Returns the offset at which the records of later leader epochs begin.
 io::Task<OffsetAnswers> read_epoch_ends(client::Client& client,
                                         std::vector<OffsetQuestion> questions);
@@ -78,18 +80,28 @@ io::Task<EpochEnds> read_many_epoch_ends(client::Client& client,
 io::Task<std::vector<client::Try<SourceConfigs>>> read_topic_configs(
     client::Client& client, std::vector<std::string> topics);
 
+inline bool is_share_group(const admin::ListedGroup& group) {
+  return group.type == admin::kShareGroupType;
+}
+
 struct GroupOffsets {
   client::CommittedOffsets committed;
   // An open transaction may still change the offsets of these partitions, so they are not above.
+  // For a share group, these are the partitions whose start offset could not be read.
   std::set<client::TopicPartition> unstable;
   std::set<client::TopicPartition> followed;  // A link has committed these offsets.
-  std::int32_t coordinator = -1;              // This broker has answered.
+  std::set<std::string> shared_topics;  // A share group reads these, even if it has no start yet.
+  std::int32_t coordinator = -1;        // This broker has answered.
+  bool is_unsupported = false;          // The cluster does not tell the offsets of share groups.
+
+  bool is_empty() const { return committed.empty() && unstable.empty() && shared_topics.empty(); }
 };
 // A consumer may get a lower offset than the stored one; see promotion_lookup.h. Only the stored
 // offsets come with their marks.
 enum class OffsetView : std::uint8_t { kConsumer, kStored };
 // Returns the stable offsets in the order of `groups`, in one attempt. It finds the coordinators
-// that are -1. A cluster hides the topics that the user may not describe.
+// that are -1. A cluster hides the topics that the user may not describe. A group that is
+// listed as a share group has its start offsets instead.
 io::Task<std::vector<client::Try<GroupOffsets>>> read_group_offsets(
     client::Client& client, std::vector<admin::ListedGroup> groups,
     OffsetView view = OffsetView::kConsumer);

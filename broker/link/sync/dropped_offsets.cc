@@ -6,6 +6,7 @@
 #include "broker/group/offsets/conditional_commit.h"
 #include "broker/link/core/limits.h"
 #include "broker/link/sync/cluster_reads.h"
+#include "broker/link/sync/share_offsets.h"
 #include "common/meta/link.h"
 
 namespace broker {
@@ -17,7 +18,9 @@ struct OffsetLowering {
   io::Task<void> lower_all(std::vector<admin::ListedGroup> groups) {
     const auto ours = co_await read_group_offsets(local, groups, OffsetView::kStored);
     for (std::size_t i = 0; i < groups.size(); ++i) {
-      if (ours[i]) {
+      if (ours[i] && is_share_group(groups[i])) {
+        co_await lower_share_starts(groups[i], *ours[i]);
+      } else if (ours[i]) {
         co_await lower(groups[i], *ours[i]);
       } else {
         errors.add(ours[i].error());
@@ -49,6 +52,23 @@ struct OffsetLowering {
           local, std::move(committer), std::move(lowered), local.deadline());
       if (!done) co_return errors.add(done.error());
     }
+  }
+
+  // A partition's leader itself cuts the state that workers have used.
+  io::Task<void> lower_share_starts(admin::ListedGroup listed, GroupOffsets here) {
+    client::Positions starts;
+    for (const auto& [partition, end] : kept_ends) {
+      if (here.unstable.contains(partition))
+        errors.add(
+            client::refusal("group " + listed.name, wire::ErrorCode::kCoordinatorNotAvailable));
+      if (here.followed.contains(partition) && here.committed.at(partition).offset > end)
+        starts[partition] = end;
+    }
+    if (starts.empty()) co_return;
+    if (listed.state != "Empty") co_return name_as_busy(listed);
+    const auto done =
+        co_await set_share_starts(local, here.coordinator, listed.name, std::move(starts));
+    if (!done) errors.add(done.error());
   }
 
   void name_as_busy(const admin::ListedGroup& group) {

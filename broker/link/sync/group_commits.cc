@@ -4,6 +4,7 @@
 
 #include "broker/group/offsets/conditional_commit.h"
 #include "broker/link/sync/group_pass.h"
+#include "broker/link/sync/share_offsets.h"
 #include "common/admin/requests.h"
 #include "common/wire/msg/offset_commit_request.h"
 #include "common/wire/msg/offset_commit_response.h"
@@ -40,8 +41,11 @@ std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
   std::vector<wire::OffsetCommitRequest> all;
   std::size_t count = 0;
   std::size_t size = 0;
+  bool removes = false;
   for (const Commit& each : commits) {
-    if (all.empty() || count == kOffsetsPerCommitMax || size >= kCommitMetadataBytesMax) {
+    const bool is_first_removal = each.offset.offset < 0 && !std::exchange(removes, true);
+    if (all.empty() || is_first_removal || count == kOffsetsPerCommitMax ||
+        size >= kCommitMetadataBytesMax) {
       all.push_back(
           {.group_id = status.name, .member_id = std::string(group::kConditionalCommitPrefix)});
       count = 0;
@@ -62,11 +66,31 @@ std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
   return all;
 }
 
+// This has no condition. If a worker without membership comes in between, it repeats some records.
+io::Task<void> GroupSync::commit_share_starts(Pass& pass, Group& group) {
+  client::Positions starts;
+  for (const Group::Commit& each : group.commits) {
+    if (each.offset.offset != each.expected) starts[each.partition] = each.offset.offset;
+  }
+  if (starts.empty()) co_return;
+  const auto done = co_await set_share_starts(host_.local(), group.here->coordinator,
+                                              group.status.name, std::move(starts));
+  if (done) co_return;
+  for (const Group::Commit& each : group.commits)
+    group.status.behind_on.insert(each.partition.first);
+  if (done.error().code != wire::ErrorCode::kNonEmptyGroup) pass.on_local_error(done.error());
+}
+
 // A group refuses these commits if it has members, or if an offset has changed since it was read.
 io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
   std::vector<admin::Message> messages;
   std::vector<Group*> senders;
+  std::vector<io::Task<void>> tasks;
   for (Group& group : groups) {
+    if (group.status.is_share) {
+      tasks.push_back(commit_share_starts(pass, group));
+      continue;
+    }
     for (wire::OffsetCommitRequest& request : group.requests()) {
       messages.push_back(admin::message(client::Target::broker_id(group.here->coordinator),
                                         std::move(request), kOffsetCommitWithEpochs));
@@ -75,8 +99,6 @@ io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
   }
   client::Client& local = host_.local();
   std::vector<admin::Arrival> arrivals(messages.size());
-  std::vector<io::Task<void>> tasks;
-  tasks.reserve(messages.size());
   for (std::size_t i = 0; i < messages.size(); ++i)
     tasks.push_back(send_offset_commit(local, std::move(messages[i]), i, &arrivals[i]));
   co_await admin::run_all(std::move(tasks));

@@ -14,6 +14,17 @@
 
 namespace broker {
 
+// Returns null unless the link follows offsets in the partition. It does so if that holds records
+// of the source or is about to, but not after a failover.
+const meta::Topic* followed_topic(const meta::Link& link, const meta::Image& image,
+                                  const client::TopicPartition& partition);
+// Returns null if the list, which is sorted by name, lacks the group.
+const admin::ListedGroup* find_listed(const std::vector<admin::ListedGroup>& groups,
+                                      const std::string& name);
+// The image has the partition.
+OffsetQuestion question_here(const meta::Image& image, const client::TopicPartition& partition,
+                             std::int64_t what);
+
 // The result lacks the partitions that are being resynced, and those that `errors` is about.
 io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
     client::Client& local, meta::ImagePtr image, std::set<client::TopicPartition> partitions,
@@ -31,20 +42,26 @@ io::Task<void> limit_to_shared_records(SyncHost& host, meta::ImagePtr image,
 io::Task<std::vector<client::TopicPartition>> unconfirmed_leaders(
     SyncHost& host, meta::Link link, meta::ImagePtr image, std::vector<OffsetQuestion> asked);
 
-// A group that has offsets in the link's topics at the source.
+// A group that has offsets in the link's topics at the source, or has had some.
 struct GroupSync::Group {
   struct Commit {
     client::TopicPartition partition;
     FollowedOffset offset;
     std::int64_t expected = -1;  // The group had this offset here when it was read.
     bool is_own = true;          // Otherwise the link only renews a consumer's offset.
+
+    bool rises() const { return offset.offset > expected; }
   };
   FollowedGroup status;
-  client::CommittedOffsets source;
+  GroupOffsets source;
+  std::vector<client::TopicPartition>
+      gone;  // The link has copied offsets that the source now lacks.
   const admin::ListedGroup* listed_here = nullptr;
   std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
-  std::vector<Commit> commits;       // They are sorted by partition.
+  std::vector<Commit> commits;       // They are sorted by partition, but removals come last.
 
+  // Raises the entries of the partitions in which the two clusters differ to this group's offsets.
+  void add_differences(client::Positions& largest, client::Positions& largest_here) const;
   // Lowers the entry of `source` if it points into lost records, and reports the group as skipped.
   void hold_back(Pass& pass, const Limits& limits, const client::TopicPartition& partition,
                  OffsetHistory& history, std::int64_t offset_here);
@@ -53,7 +70,10 @@ struct GroupSync::Group {
                                 const OffsetHistory::Sighting& sighting);
   std::vector<wire::OffsetCommitRequest> requests() const;
   void mark_all_behind() {
-    for (const auto& [partition, offset] : source) status.behind_on.insert(partition.first);
+    for (const auto& [partition, offset] : source.committed)
+      status.behind_on.insert(partition.first);
+    for (const auto& [topic, index] : gone) status.behind_on.insert(topic);
+    status.behind_on.insert(source.shared_topics.begin(), source.shared_topics.end());
   }
 };
 
@@ -69,6 +89,9 @@ struct GroupSync::Limits {
 
 struct GroupSync::Pass {
   meta::Link link;
+  std::set<std::string> skipped_topics;
+  base::Instant began;
+  HeldOffsets held;
   std::vector<admin::ListedGroup> source_groups;  // These match the link's patterns.
   std::vector<admin::ListedGroup> local_groups;   // These are all, sorted by name.
   std::vector<FollowedGroup> followed;

@@ -5,6 +5,8 @@
 #include "broker/link/sync/cluster_reads.h"
 #include "common/admin/requests.h"
 #include "common/meta/topic_name.h"
+#include "common/wire/msg/describe_share_group_offsets_request.h"
+#include "common/wire/msg/describe_share_group_offsets_response.h"
 #include "common/wire/msg/find_coordinator_request.h"
 #include "common/wire/msg/find_coordinator_response.h"
 #include "common/wire/msg/offset_fetch_request.h"
@@ -18,6 +20,8 @@ constexpr client::Versions kOffsetFetchOfOne{.min = 7, .max = 7};
 constexpr client::Versions kOffsetFetchOfMany{.min = 8, .max = 9};
 constexpr client::Versions kFindOneCoordinator{.min = 0, .max = 3};
 constexpr client::Versions kFindManyCoordinators{.min = 4};
+// Later versions also need the partitions' leaders, for the lag.
+constexpr client::Versions kStartOffsetsOnly{.min = 0, .max = 0};
 
 struct GroupRead {
   admin::ListedGroup group;
@@ -153,6 +157,46 @@ io::Task<void> fetch_from_coordinator(client::Client& client, std::int32_t coord
     take_group_offsets(parts[i], arrivals[i], names_many);
 }
 
+client::Try<GroupOffsets> share_starts_in(const std::string& group, const admin::Arrival& arrival) {
+  const auto response = admin::decode<wire::DescribeShareGroupOffsetsResponse>(arrival);
+  if (!response) return std::unexpected(response.error());
+  if (response->groups.size() != 1)
+    return std::unexpected(admin::missing_from_response("group " + group));
+  const auto& entry = response->groups.front();
+  GroupOffsets offsets;
+  if (entry.error_code == wire::ErrorCode::kGroupIdNotFound) return offsets;
+  if (entry.error_code != wire::ErrorCode::kNone)
+    return std::unexpected(client::refusal("group " + group, entry.error_code));
+  for (const auto& topic : entry.topics) {
+    if (meta::why_bad_topic_name(topic.topic_name)) continue;
+    offsets.shared_topics.insert(topic.topic_name);
+    for (const auto& each : topic.partitions) {
+      const client::TopicPartition partition{topic.topic_name, each.partition_index};
+      if (each.error_code != wire::ErrorCode::kNone) {
+        offsets.unstable.insert(partition);
+      } else if (each.start_offset >= 0) {
+        offsets.committed[partition] = {.offset = each.start_offset};
+        if (each.moldau_is_followed) offsets.followed.insert(partition);
+      }
+    }
+  }
+  return offsets;
+}
+
+io::Task<void> fetch_share_starts(client::Client& client, GroupRead* read, base::Instant until) {
+  wire::DescribeShareGroupOffsetsRequest request;
+  request.groups.push_back({.group_id = read->group.name, .topics = std::nullopt});
+  const auto target = client::Target::broker_id(read->group.coordinator);
+  const auto arrival = co_await admin::send(
+      client, admin::message(target, std::move(request), kStartOffsetsOnly), until);
+  read->result = share_starts_in(read->group.name, arrival);
+  // A cluster that has share groups turned off still lists them.
+  if (!read->result && (read->result.error().kind == client::Error::Kind::kUnsupported ||
+                        read->result.error().code == wire::ErrorCode::kUnsupportedVersion)) {
+    read->result = GroupOffsets{.is_unsupported = true};
+  }
+}
+
 }  // namespace
 
 io::Task<std::vector<client::Try<GroupOffsets>>> read_group_offsets(
@@ -168,11 +212,15 @@ io::Task<std::vector<client::Try<GroupOffsets>>> read_group_offsets(
   if (!unplaced.empty()) co_await find_group_coordinators(client, std::move(unplaced), until);
 
   std::map<std::int32_t, GroupReads> by_coordinator;
-  for (GroupRead& read : reads) {
-    if (read.result) by_coordinator[read.group.coordinator].push_back(&read);
-  }
   std::vector<io::Task<void>> tasks;
-  tasks.reserve(by_coordinator.size());
+  for (GroupRead& read : reads) {
+    if (!read.result) continue;
+    if (is_share_group(read.group)) {
+      tasks.push_back(fetch_share_starts(client, &read, until));
+    } else {
+      by_coordinator[read.group.coordinator].push_back(&read);
+    }
+  }
   for (auto& [coordinator, part] : by_coordinator)
     tasks.push_back(fetch_from_coordinator(client, coordinator, std::move(part),
                                            view == OffsetView::kStored, until));

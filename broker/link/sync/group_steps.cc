@@ -12,15 +12,6 @@ FollowedOffset as_followed(const client::CommittedOffset& offset) {
   return {offset.offset, offset.leader_epoch, offset.metadata};
 }
 
-// Returns null unless the partition holds records of the source, or is about to.
-const meta::Topic* followed_topic(const meta::Link& link, const meta::Image& image,
-                                  const client::TopicPartition& partition) {
-  const meta::Topic* topic = image.topic(partition.first);
-  if (!is_topic_of(link, topic) || partition.second < 0) return nullptr;
-  const bool was_mirrored = std::cmp_less(partition.second, topic->mirror->first_offsets.size());
-  return was_mirrored || topic->is_mirror() ? topic : nullptr;
-}
-
 // Nothing is written for an offset that is the same on both sides, so its limit is not needed.
 bool has_same_offset(const GroupOffsets& here, const client::TopicPartition& partition,
                      const client::CommittedOffset& source) {
@@ -86,96 +77,34 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
     if (!group.here) continue;
     if (limits) {
       decide(pass, *image, *limits, group);
+      remove_gone_offsets(*limits, group);
     } else {
       group.mark_all_behind();
     }
   }
+  co_await await_results(pass, image, groups);
   co_await commit(pass, groups);
   for (Group& group : groups) pass.followed.push_back(std::move(group.status));
 }
 
-std::vector<GroupSync::Group> GroupSync::select(Pass& pass, const meta::Image& image,
-                                                std::vector<admin::ListedGroup> listed,
-                                                std::vector<client::Try<GroupOffsets>> offsets) {
-  std::vector<Group> groups;
-  for (std::size_t i = 0; i < listed.size(); ++i) {
-    if (!offsets[i]) {
-      if (is_denied(offsets[i].error())) {
-        pass.skip(listed[i].name,
-                  "The link's user needs the permission Describe on this group at the source.");
-      } else {
-        pass.on_source_error(std::move(offsets[i].error()));
-      }
-      continue;
-    }
-    Group group{.status = {.name = std::move(listed[i].name)},
-                .source = std::move(offsets[i]->committed)};
-    std::erase_if(group.source, [&](const auto& each) {
-      return followed_topic(pass.link, image, each.first) == nullptr;
-    });
-    for (const client::TopicPartition& partition : offsets[i]->unstable) {
-      if (followed_topic(pass.link, image, partition) != nullptr)
-        group.status.behind_on.insert(partition.first);
-    }
-    if (group.source.empty() && group.status.behind_on.empty()) continue;
-    const auto here = std::ranges::lower_bound(pass.local_groups, group.status.name, {},
-                                               &admin::ListedGroup::name);
-    if (here != pass.local_groups.end() && here->name == group.status.name)
-      group.listed_here = &*here;
-    groups.push_back(std::move(group));
+void GroupSync::Group::add_differences(client::Positions& largest,
+                                       client::Positions& largest_here) const {
+  for (const auto& [partition, offset] : source.committed) {
+    if (!here || has_same_offset(*here, partition, offset)) continue;
+    largest[partition] = std::max(largest[partition], offset.offset);
+    if (const auto at = here->committed.find(partition); at != here->committed.end())
+      largest_here[partition] = std::max(largest_here[partition], at->second.offset);
   }
-  return groups;
-}
-
-io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
-  std::vector<Group*> idle;
-  std::vector<admin::ListedGroup> asked;
-  for (Group& group : groups) {
-    const admin::ListedGroup* here = group.listed_here;
-    History& history = histories_[group.status.name];
-    // A group keeps the protocol of its members after they have left.
-    const bool has_members = here != nullptr && here->state != "Empty";
-    if (here != nullptr) {
-      if (has_members || (!here->protocol.empty() && !history.has_had_members)) {
-        for (auto& [partition, offset] : history.offsets) offset.disown();
-      }
-      history.has_had_members = has_members || !here->protocol.empty();
-    }
-    if (has_members) {
-      group.status.has_moved = true;
-      group.status.behind_on.clear();
-      continue;
-    }
-    idle.push_back(&group);
-    asked.push_back(here != nullptr ? *here : admin::ListedGroup{.name = group.status.name});
-  }
-  auto offsets = co_await read_group_offsets(host_.local(), std::move(asked), OffsetView::kStored);
-  for (std::size_t i = 0; i < idle.size(); ++i) {
-    Group& group = *idle[i];
-    if (!offsets[i]) pass.on_local_error(offsets[i].error());
-    // A group that has offsets and was not listed may have had members.
-    if (offsets[i] && (group.listed_here != nullptr || offsets[i]->committed.empty())) {
-      group.here = std::move(*offsets[i]);
-    } else {
-      group.mark_all_behind();
-    }
-  }
+  for (const client::TopicPartition& partition : gone) largest.try_emplace(partition);
 }
 
 io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
                                                                 const std::vector<Group>& groups) {
-  std::map<client::TopicPartition, std::int64_t> largest;
-  std::map<client::TopicPartition, std::int64_t> largest_here;
+  client::Positions largest;
+  client::Positions largest_here;
+  for (const Group& group : groups) group.add_differences(largest, largest_here);
   std::set<std::string> topics;
-  for (const Group& group : groups) {
-    for (const auto& [partition, offset] : group.source) {
-      if (!group.here || has_same_offset(*group.here, partition, offset)) continue;
-      largest[partition] = std::max(largest[partition], offset.offset);
-      if (const auto at = group.here->committed.find(partition); at != group.here->committed.end())
-        largest_here[partition] = std::max(largest_here[partition], at->second.offset);
-      topics.insert(partition.first);
-    }
-  }
+  for (const auto& [partition, offset] : largest) topics.insert(partition.first);
   Limits limits;
   if (topics.empty()) co_return limits;
   // The topics' IDs are read after the offsets, so those cannot be of a topic that is newer.
@@ -228,7 +157,7 @@ io::Task<void> GroupSync::read_ended_epochs(Pass& pass, meta::ImagePtr image,
   std::vector<OffsetQuestion> theirs;
   std::vector<OffsetQuestion> ours;
   for (const Group& group : groups) {
-    for (const auto& [partition, offset] : group.source) {
+    for (const auto& [partition, offset] : group.source.committed) {
       const auto limit = limits.here.find(partition);
       const std::int32_t epoch = offset.leader_epoch;
       if (limit == limits.here.end() || epoch < 0 || unclean_epoch_of(*image, partition) == 0)
@@ -257,12 +186,10 @@ io::Task<void> GroupSync::read_ended_epochs(Pass& pass, meta::ImagePtr image,
 
 void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limits, Group& group) {
   History& histories = histories_[group.status.name];
-  const std::chrono::minutes retention(host_.config().offsets_retention_minutes);
-  OffsetHistory::Sighting sighting{
-      .has_had_members = histories.has_had_members,
-      .now = host_.local().now(),
-      .renew_after = std::min<base::Duration>(kOffsetRenewalMax, base::Duration(retention) / 4)};
-  for (const auto& [partition, source] : group.source) {
+  OffsetHistory::Sighting sighting{.has_had_members = histories.has_had_members,
+                                   .now = host_.local().now(),
+                                   .renew_after = renewal_interval()};
+  for (const auto& [partition, source] : group.source.committed) {
     const std::string& topic = partition.first;
     if (limits.foreign.contains(partition) || !followed_topic(pass.link, image, partition))
       continue;
@@ -298,23 +225,44 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     sighting.wanted = &wanted;
     sighting.is_promoted = !image.topic(topic)->is_mirror();
     sighting.is_marked = group.here->followed.contains(partition);
+    // Workers need not be members, so only the mark shows that none has been here.
+    if (group.status.is_share) sighting.has_had_members = !sighting.is_marked;
     sighting.unclean_epoch = unclean_epoch_of(image, partition);
 
     const OffsetHistory::Step step = group.take_step(partition, history, sighting);
     const bool follows = step == OffsetHistory::Step::kCommit || step == OffsetHistory::Step::kWait;
-    const bool is_changed = follows && here.offset != wanted.offset;
+    const bool is_lowered = follows && wanted.offset < here.offset;
     const bool is_short = wanted.offset < source.offset && here.offset < source.offset &&
                           !limit->second.is_final &&
                           !is_beyond_source(limits.source_ends, partition, source.offset);
     if (!follows && here.offset != wanted.offset) group.status.has_moved = true;
-    if (is_changed || is_short) group.status.behind_on.insert(topic);
+    if (is_lowered || is_short) group.status.behind_on.insert(topic);
   }
+}
+
+// A source also has no offsets in a topic that it has deleted or hides, and those stay here.
+void GroupSync::remove_gone_offsets(const Limits& limits, Group& group) {
+  for (const client::TopicPartition& partition : group.gone) {
+    if (limits.foreign.contains(partition) || !group.here) continue;
+    group.status.behind_on.insert(partition.first);
+    OffsetHistory forgotten;
+    OffsetHistory& history = remember(histories_[group.status.name], partition, forgotten);
+    if (limits.here.contains(partition) &&
+        (history.confirm_absence(host_.local().now()) || &history == &forgotten))
+      group.commits.push_back(
+          {partition, FollowedOffset(), group.here->committed.at(partition).offset});
+  }
+}
+
+base::Duration GroupSync::renewal_interval() const {
+  const std::chrono::minutes retention(host_.config().offsets_retention_minutes);
+  return std::min<base::Duration>(kOffsetRenewalMax, base::Duration(retention) / 4);
 }
 
 void GroupSync::Group::hold_back(Pass& pass, const Limits& limits,
                                  const client::TopicPartition& partition, OffsetHistory& history,
                                  std::int64_t offset_here) {
-  client::CommittedOffset& theirs = source.at(partition);
+  client::CommittedOffset& theirs = source.committed.at(partition);
   const auto epoch_end = limits.epoch_ends.find({partition, theirs.leader_epoch});
   if (epoch_end == limits.epoch_ends.end()) return;
   const auto held = history.within_epoch(as_followed(theirs), offset_here, epoch_end->second);
@@ -331,7 +279,7 @@ OffsetHistory::Step GroupSync::Group::take_step(const client::TopicPartition& pa
   if (step == OffsetHistory::Step::kCommit) {
     history.on_commit(*sighting.wanted);
     commits.push_back({partition, *sighting.wanted, expected});
-  } else if (step == OffsetHistory::Step::kRenew && sighting.here != nullptr) {
+  } else if (step == OffsetHistory::Step::kRenew && sighting.here != nullptr && !status.is_share) {
     commits.push_back({partition, *sighting.here, expected, history.is_own()});
   }
   return step;

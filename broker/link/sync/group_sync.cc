@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "broker/link/sync/group_pass.h"
+#include "common/base/mutant.h"
 #include "common/meta/link_pattern.h"
 
 namespace broker {
@@ -49,8 +51,11 @@ void GroupSync::Pass::on_local_error(client::Error error) {
   errors.add(std::move(error));
 }
 
-io::Task<GroupSync::Outcome> GroupSync::pass(meta::Link link) {
-  Pass pass{.link = std::move(link)};
+io::Task<GroupSync::Outcome> GroupSync::pass(meta::Link link,
+                                             std::set<std::string> skipped_topics) {
+  Pass pass{.link = std::move(link),
+            .skipped_topics = std::move(skipped_topics),
+            .began = host_.source().now()};
   if (auto lowered = co_await lower_dropped_offsets(pass); !lowered)
     co_return Outcome{.result = std::move(lowered)};
   if (!pass.link.groups.empty()) {
@@ -101,8 +106,6 @@ io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
     pass.on_local_error(local ? local->errors.front() : local.error());
     co_return pass.errors.result();
   }
-  // A group with members refuses the commit. Its consumers find the truncation by leader epochs.
-  std::erase_if(local->groups, [](const auto& group) { return group.state != "Empty"; });
   for (auto first = local->groups.begin(); first != local->groups.end();) {
     const auto count = std::min(local->groups.end() - first, std::ptrdiff_t{kGroupsPerStepMax});
     const std::vector<admin::ListedGroup> step(first, first + count);
@@ -117,8 +120,17 @@ io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
         pass.on_local_error(std::move(offsets[i].error()));
       }
     }
-    co_await spare_followed_offsets(pass, groups);
-    for (const Group& group : groups) adopt_lowered_offsets(group);
+    co_await align_with_source(pass, groups);
+    for (Group& group : groups) {
+      // The members may be dead ones, whose sessions have begun again with their coordinator.
+      if (group.listed_here->state != "Empty" && !std::exchange(group.commits, {}).empty() &&
+          !MUTANT("link-reverses-past-members")) {
+        pass.on_local_error({.what = "the offsets of group " + group.status.name +
+                                     " are outdated, so stop its consumers",
+                             .retriable = true});
+      }
+      adopt_lowered_offsets(group);
+    }
     co_await commit(pass, groups);
     for (const Group& group : groups) {
       if (group.status.behind_on.empty()) continue;
@@ -133,7 +145,8 @@ io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
 
 GroupSync::Group GroupSync::lowered_group(const admin::ListedGroup& listed, GroupOffsets offsets,
                                           const std::set<std::string>& topics) {
-  Group group{.status = {.name = listed.name}, .listed_here = &listed};
+  Group group{.status = {.name = listed.name, .is_share = is_share_group(listed)},
+              .listed_here = &listed};
   for (const auto& [topic, index] : offsets.unstable) {
     if (topics.contains(topic)) group.status.behind_on.insert(topic);
   }
@@ -142,59 +155,75 @@ GroupSync::Group GroupSync::lowered_group(const admin::ListedGroup& listed, Grou
     const auto& [ends, new_epoch] = dropped_from_.at(partition.first);
     if (committed.leader_epoch >= new_epoch) continue;  // The group has read the new records.
     const auto index = static_cast<std::size_t>(partition.second);
-    if (index >= ends.size() || committed.offset <= ends[index]) continue;
-    const FollowedOffset lowered{.offset = ends[index], .metadata = committed.metadata};
+    if (index >= ends.size()) continue;
+    // The link's own offsets follow the source down anyway.
+    if (committed.offset <= ends[index] && offsets.followed.contains(partition)) continue;
+    const FollowedOffset lowered{.offset = std::min(committed.offset, ends[index]),
+                                 .metadata = committed.metadata};
     group.commits.push_back({partition, lowered, committed.offset});
   }
   group.here = std::move(offsets);
   return group;
 }
 
-// An offset without a leader epoch may be one that the link has written since the takeover. It is
-// lowered no further than to where following the source would put it.
-io::Task<void> GroupSync::spare_followed_offsets(Pass& pass, std::vector<Group>& groups) {
+// A followed group also goes back to the source's offset, because its results since then are
+// dropped. An offset without a leader epoch may be one that the link has written since the
+// takeover. It is lowered no further than to where following the source would put it.
+io::Task<void> GroupSync::align_with_source(Pass& pass, std::vector<Group>& groups) {
   const meta::ImagePtr image = host_.image_for(pass.link);
   // After a failover, the lowering must not wait for the source.
   const auto may_be_followed = [&](const Group& group, const Group::Commit& commit) {
     const meta::Topic* topic = image->topic(commit.partition.first);
     return topic != nullptr && topic->is_mirror() &&
-           meta::follows_group(pass.link, group.status.name) &&
-           group.here->committed.at(commit.partition).leader_epoch < 0;
+           meta::follows_group(pass.link, group.status.name);
   };
   std::vector<admin::ListedGroup> asked;
-  std::vector<std::pair<std::size_t, Group::Commit*>> commits;  // with their index in `asked`
+  std::vector<bool> has_members(groups.size());
+  // Each has its index in `asked`, and whether its offset has a leader epoch.
+  std::vector<std::tuple<std::size_t, Group::Commit*, bool>> commits;
   std::set<client::TopicPartition> partitions;
   for (Group& group : groups) {
     const std::size_t index = asked.size();
+    has_members[index] = group.listed_here->state != "Empty";
     for (Group::Commit& commit : group.commits) {
       if (!may_be_followed(group, commit)) continue;
-      if (asked.size() == index) asked.push_back({.name = group.status.name});
-      commits.emplace_back(index, &commit);
+      if (asked.size() == index)
+        asked.push_back({.name = group.status.name, .type = group.listed_here->type});
+      commits.emplace_back(index, &commit,
+                           group.here->committed.at(commit.partition).leader_epoch >= 0);
       partitions.insert(commit.partition);
     }
   }
   const auto sources = co_await read_group_offsets(host_.source(), std::move(asked));
   const auto limits =
       co_await read_offset_limits(host_.local(), image, std::move(partitions), &pass.errors);
-  for (const auto& [index, commit] : commits) {
+  std::set<const Group::Commit*> adopted;
+  for (const auto& [index, commit, has_epoch] : commits) {
     const auto& source = sources[index];
     if (!source && is_denied(source.error())) continue;
+    const client::TopicPartition& partition = commit->partition;
+    std::int64_t& offset = commit->offset.offset;
     if (!source) {
       pass.errors.add(source.error());
-      commit->offset.offset = commit->expected;
-    } else if (!limits.contains(commit->partition)) {
+      if (!has_epoch) offset = commit->expected;
+    } else if (!limits.contains(partition)) {
       pass.on_local_error(
-          {.what = "the end of " + commit->partition.first + " is not known", .retriable = true});
-      commit->offset.offset = commit->expected;
-    } else if (source->committed.contains(commit->partition)) {
-      const std::int64_t followed = std::min(source->committed.at(commit->partition).offset,
-                                             limits.at(commit->partition).end);
-      commit->offset.offset = std::max(followed, commit->offset.offset);
+          {.what = "the end of " + partition.first + " is not known", .retriable = true});
+      if (!has_epoch) offset = commit->expected;
+    } else if (source->unstable.contains(partition)) {
+      adopted.insert(commit);  // With the link's mark, it follows when the source's is stable.
+    } else if (source->committed.contains(partition)) {
+      // Members from before the takeover must not make a group that is behind count as moved.
+      if (has_members[index] && source->committed.at(partition).offset > commit->expected)
+        adopted.insert(commit);
+      if (!has_epoch) offset = std::max(offset, limits.at(partition).end);
+      offset = std::min(offset, source->committed.at(partition).offset);
     }
   }
   for (Group& group : groups) {
-    std::erase_if(group.commits,
-                  [](const auto& each) { return each.offset.offset >= each.expected; });
+    std::erase_if(group.commits, [&](const auto& each) {
+      return each.offset.offset >= each.expected && !adopted.contains(&each);
+    });
   }
 }
 
@@ -203,6 +232,7 @@ void GroupSync::adopt_lowered_offsets(const Group& group) {
   const admin::ListedGroup& listed = *group.listed_here;
   for (const auto& [partition, lowered, expected, is_own] : group.commits) {
     History& history = histories_[listed.name];
+    history.is_share = is_share_group(listed);
     OffsetHistory forgotten;
     OffsetHistory& known = remember(history, partition, forgotten);
     known = OffsetHistory();
@@ -232,12 +262,18 @@ io::Task<client::Try<void>> GroupSync::list(Pass& pass) {
   auto source = co_await admin::list_groups(host_.source());
   if (!source) co_return std::unexpected(std::move(source.error()));
   for (client::Error& error : source->errors) pass.on_source_error(std::move(error));
+  auto local = co_await admin::list_groups(host_.local());
+  if (!local) {
+    pass.on_local_error(std::move(local.error()));
+    co_return pass.errors.result();
+  }
+  pass.local_groups = std::move(local->groups);
+  co_await recall_copied_groups(pass, source->groups);
   // A group whose coordinator has just moved may be in no broker's list.
-  if (source->errors.empty()) {
-    for (const auto& [name, history] : histories_) {
-      if (!std::ranges::binary_search(source->groups, name, {}, &admin::ListedGroup::name))
-        pass.source_groups.push_back({.name = name});
-    }
+  for (const auto& [name, history] : histories_) {
+    if (!source->errors.empty() || find_listed(source->groups, name) != nullptr) continue;
+    pass.source_groups.push_back(
+        {.name = name, .type = std::string(history.is_share ? admin::kShareGroupType : "")});
   }
   std::ranges::move(source->groups, std::back_inserter(pass.source_groups));
   std::erase_if(pass.source_groups,
@@ -253,45 +289,53 @@ io::Task<client::Try<void>> GroupSync::list(Pass& pass) {
               "The source does not have this group, or the link's user lacks the permission "
               "Describe on it.");
   }
-  if (pass.source_groups.empty()) co_return client::Try<void>();
-
-  auto local = co_await admin::list_groups(host_.local());
-  if (!local) {
-    pass.on_local_error(std::move(local.error()));
-    co_return pass.errors.result();
-  }
-  pass.local_groups = std::move(local->groups);
   co_return client::Try<void>();
 }
 
-// Descriptions are large, so the counts are a few seconds old.
+// Descriptions are large, so those of groups with members are a few seconds old.
 io::Task<void> GroupSync::count_members(Pass& pass) {
-  const base::Instant now = host_.source().now();
-  if (members_counted_at_ && now - *members_counted_at_ < kTopicPassInterval) co_return;
   std::vector<admin::ListedGroup> active;
   for (const admin::ListedGroup& group : pass.source_groups) {
-    const auto history = histories_.find(group.name);
-    if (history == histories_.end()) continue;
-    if (group.state == "Empty" || group.coordinator < 0) {
-      history->second.source_members = 0;
-    } else if (active.size() < kReportedGroupsMax) {
+    if (group.state != "Empty" && group.coordinator >= 0) {
       active.push_back(group);
+    } else if (const auto history = histories_.find(group.name); history != histories_.end()) {
+      history->second.source_members = 0;
     }
   }
-  if (active.empty()) co_return;
+  std::erase_if(active_,
+                [&](const auto& each) { return find_listed(active, each.first) == nullptr; });
+  const base::Instant now = host_.source().now();
+  if (active.empty() || (members_counted_at_ && now - *members_counted_at_ < kTopicPassInterval))
+    co_return;
   members_counted_at_ = now;
+  std::ranges::partition(active, [&](const auto& each) { return histories_.contains(each.name); });
+  active.resize(std::min(active.size(), kReportedGroupsMax));
   const auto described = co_await admin::describe_groups(host_.source(), active);
-  for (std::size_t i = 0; i < active.size(); ++i) {
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  for (std::size_t i = 0; i < active.size() && image != nullptr; ++i) {
     if (!described[i]) continue;
-    histories_[active[i].name].source_members =
-        static_cast<std::int32_t>(described[i]->members.size());
+    const std::string& name = active[i].name;
+    histories_[name].source_members = static_cast<std::int32_t>(described[i]->members.size());
+    active_.erase(name);
+    for (const admin::Member& member : described[i]->members) {
+      for (const auto& [topic, indexes] : member.assignment) {
+        if (is_topic_of(pass.link, image->topic(topic))) active_[name].insert(topic);
+      }
+    }
   }
 }
 
 void GroupSync::finish(Pass& pass) {
   report_ = {.group_count = static_cast<std::int32_t>(pass.followed.size()),
-             .skipped = std::move(pass.skipped)};
+             .skipped = std::move(pass.skipped),
+             .held = std::move(pass.held)};
+  last_pass_began_ = pass.began;
+  std::set<std::string>& awaiting = report_.topics_awaiting_transactions;
+  for (const FollowedGroup& group : pass.followed)
+    awaiting.insert(group.awaits_transactions_on.begin(), group.awaits_transactions_on.end());
   for (FollowedGroup& group : pass.followed) {
+    for (const std::string& topic : group.behind_on) awaiting.erase(topic);
+    group.behind_on.merge(group.awaits_transactions_on);
     group.source_members = histories_[group.name].source_members;
     if (!group.behind_on.empty()) ++report_.behind_count;
   }

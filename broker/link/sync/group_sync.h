@@ -13,6 +13,7 @@
 #include "broker/link/core/followed_offsets.h"
 #include "broker/link/core/followed_topics.h"
 #include "broker/link/sync/cluster_reads.h"
+#include "broker/link/sync/copied_ends.h"
 #include "broker/link/sync/sync_host.h"
 
 namespace broker {
@@ -20,9 +21,18 @@ namespace broker {
 struct FollowedGroup {
   std::string name;
   bool has_moved = false;
-  bool is_held = false;  // An offset points into lost records, so the group is among the skipped.
+  bool is_share = false;
+  bool is_held = false;  // An offset cannot be copied, so the group is among the skipped.
   std::int32_t source_members = 0;
   std::set<std::string> behind_on;  // The last pass changed offsets in these topics, or could not.
+  std::set<std::string> awaits_transactions_on;  // A report has these topics in `behind_on`.
+};
+
+// These are the offsets that wait for the CopyBarrier. LinkSyncStatus describes the fields.
+struct HeldOffsets {
+  std::optional<OffsetHold> hold;
+  base::Duration delay{};
+  bool may_be_delayed_longer = false;
 };
 
 struct GroupReport {
@@ -32,11 +42,13 @@ struct GroupReport {
   std::int32_t group_count = 0;
   std::int32_t behind_count = 0;
   std::vector<SkippedItem> skipped;
+  HeldOffsets held;
+  std::set<std::string> topics_awaiting_transactions;
 };
 
 class GroupSync {
  public:
-  explicit GroupSync(SyncHost& host) : host_(host) {}
+  explicit GroupSync(SyncHost& host) : host_(host), ends_(host) {}
 
   struct Outcome {
     // The pass has seen the offsets of all groups at the source, so the report names all that are
@@ -44,8 +56,10 @@ class GroupSync {
     bool is_complete = false;
     client::Try<void> result;
   };
-  io::Task<Outcome> pass(meta::Link link);
+  io::Task<Outcome> pass(meta::Link link, std::set<std::string> skipped_topics = {});
   const GroupReport& report() const { return report_; }
+  // Returns the groups that have members at the source, with the link's topics that those read.
+  const std::map<std::string, std::set<std::string>>& active_groups() const { return active_; }
 
   // See TopicSync::OnTakeOver.
   void on_take_over(const std::string& topic, std::vector<std::int64_t> ends,
@@ -56,9 +70,18 @@ class GroupSync {
   bool has_lowered_all(const meta::Link& link, const meta::Image& image) const;
 
  private:
+  // These offsets of a group were read before a look of the barrier that has not passed yet.
+  struct Waiting {
+    std::map<client::TopicPartition, FollowedOffset> offsets;
+    std::int64_t look = 0;
+    base::Instant read_at;
+    std::optional<base::Instant> copied_as_of;  // The offsets here are as new as this, if known.
+  };
   struct History {
     std::map<client::TopicPartition, OffsetHistory> offsets;
     bool has_had_members = false;
+    bool is_share = false;
+    std::optional<Waiting> waiting;
     std::int32_t source_members = 0;
   };
   struct Dropped {
@@ -72,9 +95,10 @@ class GroupSync {
   io::Task<client::Try<void>> lower_dropped_offsets(Pass& pass);
   Group lowered_group(const admin::ListedGroup& listed, GroupOffsets offsets,
                       const std::set<std::string>& topics);
-  io::Task<void> spare_followed_offsets(Pass& pass, std::vector<Group>& groups);
+  io::Task<void> align_with_source(Pass& pass, std::vector<Group>& groups);
   void adopt_lowered_offsets(const Group& group);
   io::Task<client::Try<void>> list(Pass& pass);
+  io::Task<void> recall_copied_groups(Pass& pass, const std::vector<admin::ListedGroup>& listed);
   io::Task<void> follow(Pass& pass, std::vector<admin::ListedGroup> listed);
   std::vector<Group> select(Pass& pass, const meta::Image& image,
                             std::vector<admin::ListedGroup> listed,
@@ -84,14 +108,26 @@ class GroupSync {
   io::Task<void> read_ended_epochs(Pass& pass, meta::ImagePtr image, const TopicListing* source,
                                    const std::vector<Group>& groups, Limits& limits);
   void decide(Pass& pass, const meta::Image& image, const Limits& limits, Group& group);
+  void remove_gone_offsets(const Limits& limits, Group& group);
+  io::Task<void> await_results(Pass& pass, meta::ImagePtr image, std::vector<Group>& groups);
+  void hold_commits(Pass& pass, const meta::Image& image, const OffsetAnswers& starts,
+                    Group& group);
+  void report_hold(Pass& pass, const meta::Topic& topic, const Waiting& waiting,
+                   Group& group) const;
+  base::Duration renewal_interval() const;
   // Returns `otherwise` if the memory is full.
   OffsetHistory& remember(History& group, const client::TopicPartition& partition,
                           OffsetHistory& otherwise);
   io::Task<void> commit(Pass& pass, std::vector<Group>& groups);
+  io::Task<void> commit_share_starts(Pass& pass, Group& group);
   io::Task<void> count_members(Pass& pass);
   void finish(Pass& pass);
 
   SyncHost& host_;
+  CopiedEnds ends_;
+  CopyBarrier barrier_;
+  std::optional<base::Instant> last_pass_began_;  // That pass was complete.
+  std::map<std::string, std::set<std::string>> active_;
   std::map<std::string, History, std::less<>> histories_;  // by group
   std::size_t history_count_ = 0;                          // It counts the offsets of all groups.
   // A topic stays here until a pass has lowered its offsets, after the takeover's resync.

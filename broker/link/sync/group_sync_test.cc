@@ -11,7 +11,11 @@ namespace {
 
 class LinkGroupPass : public TestLinkClusters {
  protected:
-  LinkGroupPass() { add_mirror("t"); }
+  // The topic is excluded so that it holds no offsets back, which group_holds_test.cc covers.
+  LinkGroupPass() {
+    add_mirror("t");
+    here.link.excluded_topics = {"t"};
+  }
 
   // Returns the offset of the group "g" in the topic "t" here, and the group's state.
   std::string pass() {
@@ -56,7 +60,7 @@ TEST_F(LinkGroupPass, ClampsToTheMirrorAndToThePromotion) {
   EXPECT_EQ(pass_at(90), "40 behind");
   EXPECT_EQ(pass(), "40 behind");
   EXPECT_EQ(pass_at(there.end + 1), "40");
-  here.set_mirror("t", here.mirror("t", meta::MirrorState::kFailedOver));
+  here.set_mirror("t", here.mirror("t", meta::MirrorState::kPromoted));
   ours.end = 500;
   EXPECT_EQ(pass_at(90), "60 behind");
   EXPECT_EQ(pass(), "60");
@@ -186,11 +190,16 @@ TEST_F(LinkGroupPass, LeavesAResetOnAPromotedTopic) {
   EXPECT_EQ(pass(), "50 behind") << "no consumer has been in the group here";
 }
 
-// Goal: a takeover lowers only offsets that point into the records that it drops.
+// Goal: a takeover lowers offsets that point into dropped records, or whose results it drops. It
+// waits for members to go.
 TEST_F(LinkGroupPass, RewindsPastDroppedRecordsOnce) {
   ours.groups["g"] = {.offsets = {{"t", 60}}, .protocol = "consumer"};
   groups->on_take_over("t", {60}, 500);
-  EXPECT_EQ(pass_at(55), "60 moved");
+  ours.groups["g"].state = "Stable";
+  EXPECT_EQ(pass_at(55), "incomplete");
+  EXPECT_EQ(pass_at(65), "incomplete");
+  ours.groups["g"].state = "Empty";
+  EXPECT_EQ(pass_at(55), "55");
   ours.groups["g"].offsets["t"] = 90;
   groups->on_take_over("t", {60}, 500);
   EXPECT_EQ(pass_at(70), "70");

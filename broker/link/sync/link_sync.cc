@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "broker/link/core/limits.h"
@@ -70,9 +71,33 @@ void describe_followed_groups(const GroupReport& report, proto::LinkSyncStatus& 
     auto& entry = *status.add_groups();
     entry.set_name(meta::reportable_text(group.name, kReportedTextBytesMax));
     entry.set_source_members(group.source_members);
+    entry.set_is_share(group.is_share);
     if (group.has_moved) entry.set_state(proto::LinkSyncStatus::Group::MOVED);
     if (!group.behind_on.empty()) entry.set_state(proto::LinkSyncStatus::Group::BEHIND);
     for (const std::string& topic : group.behind_on) entry.add_topics(topic);
+  }
+  for (const std::string& topic : report.topics_awaiting_transactions)
+    status.add_topics_awaiting_transactions(topic);
+  const auto& [hold, delay, may_be_delayed_longer] = report.held;
+  if (!hold) return;
+  status.set_offsets_held_by(meta::reportable_text(hold->reason, kReportedTextBytesMax));
+  status.set_are_offsets_held_for_good(hold->cause == OffsetHold::Cause::kNoLongerCopied);
+  status.set_offsets_delay_ms(std::chrono::ceil<std::chrono::milliseconds>(delay).count());
+  status.set_may_be_delayed_longer(may_be_delayed_longer);
+}
+
+void describe_active_groups(const GroupSync& groups, proto::LinkSyncStatus& status) {
+  constexpr std::size_t kBytesMax = 256 << 10;
+  std::size_t size = 0;
+  for (const auto& [name, topics] : groups.active_groups()) {
+    auto& entry = *status.add_active_groups();
+    entry.set_name(meta::reportable_text(name, kReportedTextBytesMax));
+    size += entry.name().size();
+    for (const std::string& topic : topics) {
+      entry.add_topics(topic);
+      size += topic.size();
+      if (size > kBytesMax) return;
+    }
   }
 }
 
@@ -146,6 +171,7 @@ bool LinkSync::describe(proto::LinkSyncStatus& status) const {
   describe_skipped(term_->topics.skipped(), status);
   describe_skipped(term_->groups.report().skipped, status);
   describe_followed_groups(term_->groups.report(), status);
+  describe_active_groups(term_->groups, status);
   return true;
 }
 
@@ -205,7 +231,11 @@ io::Task<void> LinkSync::follow_groups(Term& term) {
     progress.is_outdated = false;
     // Before the mirrors exist, a pass would find nothing to do and call the groups up to date.
     if (term.topic_progress.has_run && !link_.source_cluster_id.empty()) {
-      const GroupSync::Outcome outcome = co_await term.groups.pass(link_);
+      std::set<std::string> skipped;
+      for (const SkippedItem& item : term.topics.skipped()) {
+        if (item.kind == "topic") skipped.insert(item.name);
+      }
+      const GroupSync::Outcome outcome = co_await term.groups.pass(link_, std::move(skipped));
       on_pass(progress, began, outcome.is_complete, outcome.result);
       if (outcome.is_complete) end_finished_reversal(term);
     }

@@ -7,6 +7,12 @@
 
 namespace broker {
 
+OffsetQuestion question_here(const meta::Image& image, const client::TopicPartition& partition,
+                             std::int64_t what) {
+  const meta::Partition& state = *image.partition(partition.first, partition.second);
+  return {partition, {state.leader.value(), state.leader_epoch.value()}, what};
+}
+
 // The leader refuses the questions if it has another epoch, so a high watermark never includes what
 // was written after a promotion that this image lacks.
 io::Task<std::map<client::TopicPartition, OffsetLimit>> read_offset_limits(
@@ -54,10 +60,6 @@ io::Task<void> limit_to_shared_records(SyncHost& host, meta::ImagePtr image,
                                        const TopicListing* source,
                                        std::map<client::TopicPartition, OffsetLimit>* limits,
                                        client::FirstError* errors) {
-  const auto here = [&](const client::TopicPartition& each, std::int64_t epoch) {
-    const meta::Partition& state = *image->partition(each.first, each.second);
-    return OffsetQuestion{each, {state.leader.value(), state.leader_epoch.value()}, epoch};
-  };
   const auto keep_answered = [&](OffsetAnswers answers) {
     std::map<client::TopicPartition, std::int64_t> known;
     for (const auto& [partition, answer] : answers) {
@@ -69,7 +71,7 @@ io::Task<void> limit_to_shared_records(SyncHost& host, meta::ImagePtr image,
   };
   std::vector<OffsetQuestion> ours;
   for (const auto& [partition, limit] : *limits)
-    ours.push_back(here(partition, limit.own_epoch - 1));
+    ours.push_back(question_here(*image, partition, limit.own_epoch - 1));
   std::vector<OffsetQuestion> theirs;
   const auto last_epochs =
       keep_answered(co_await read_last_epochs(host.local(), std::exchange(ours, {})));
@@ -83,7 +85,7 @@ io::Task<void> limit_to_shared_records(SyncHost& host, meta::ImagePtr image,
   }
   for (const auto& [partition, epoch] :
        keep_answered(co_await read_last_epochs(host.source(), theirs))) {
-    if (epoch < last_epochs.at(partition)) ours.push_back(here(partition, epoch));
+    if (epoch < last_epochs.at(partition)) ours.push_back(question_here(*image, partition, epoch));
   }
   const auto lower_to = [&](OffsetAnswers ends) {
     for (const auto& [partition, end] : keep_answered(std::move(ends)))

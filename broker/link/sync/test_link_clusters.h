@@ -53,6 +53,9 @@ struct ScriptedCluster {
   std::string cleanup_policy = "delete";
   std::int64_t start = 7;
   std::int64_t end = 100;
+  // These topics have another high watermark than `end`, and an earlier last stable offset.
+  std::map<std::string, std::int64_t> topic_ends;
+  std::map<std::string, std::int64_t> open_from;
   std::int64_t epoch_end = 60;
   // These are the ends of leader epochs. Any other epoch is unknown, and ends at `epoch_end`.
   std::map<std::int32_t, std::int64_t> epochs;
@@ -101,10 +104,13 @@ struct ScriptedCluster {
     wire::ListOffsetsResponse response;
     for (const auto& topic : request.topics) {
       response.topics.push_back({.name = topic.name});
+      std::int64_t latest = topic_ends.contains(topic.name) ? topic_ends.at(topic.name) : end;
+      if (request.isolation_level == 1 && open_from.contains(topic.name))
+        latest = open_from.at(topic.name);
       for (const auto& each : topic.partitions) {
         response.topics.back().partitions.push_back(
             {.partition_index = each.partition_index,
-             .offset = each.timestamp == client::kLatest ? end : start});
+             .offset = each.timestamp == client::kLatest ? latest : start});
       }
     }
     return response;
@@ -182,6 +188,7 @@ struct ScriptedCluster {
     for (const auto& topic : request.topics) {
       const auto& asked = topic.partitions.at(0);
       if (code == Code::kNone) stored[topic.name] = asked.committed_offset;
+      if (code == Code::kNone && asked.committed_offset < 0) stored.erase(topic.name);
       if (auto& marked = groups[request.group_id].marked; marked && code == Code::kNone)
         marked = asked.moldau_is_followed ? asked.committed_offset : -1;
       response.topics.push_back({.name = topic.name, .partitions = {{.error_code = code}}});

@@ -127,7 +127,8 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
       offset > view.promoted_at) {
     wrong("skips records that were written after the promotion at", view.promoted_at);
   }
-  const bool is_clamped = view.high_watermarks.contains(offset) || offset == view.promoted_at;
+  const bool is_clamped =
+      offset <= view.start || view.high_watermarks.contains(offset) || offset == view.promoted_at;
   if (offset > 0 && offset == before) return;  // Its origin was checked when it was first read.
   if (!sent_[place].contains(offset) && (!is_clamped || offset > at_source_[place])) {
     wrong("was never committed, and the source has", at_source_[place]);
@@ -141,6 +142,9 @@ std::string LinkGroups::difference() {
     if (view.lineage == nullptr) continue;
     const std::int64_t expected = view.is_mirror ? offset : std::min(offset, view.promoted_at);
     if (read_[place] == expected) continue;
+    const auto& mirror = target_.image().topic(kOrders)->mirror;
+    if (mirror && mirror->state == meta::MirrorState::kFailedOver && read_[place] < expected)
+      continue;
     return following + " has the offset " + std::to_string(read_[place]) + " instead of " +
            std::to_string(expected) + " for partition " + std::to_string(place.second);
   }

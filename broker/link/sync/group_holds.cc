@@ -1,0 +1,132 @@
+// Holds back the commits of a step that would raise an offset, until the CopyBarrier says that
+// the group's results are here.
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "broker/link/sync/group_pass.h"
+#include "common/base/mutant.h"
+
+namespace broker {
+namespace {
+
+// An offset waits without longer metadata. The group's latest offset always gets all of it.
+constexpr std::size_t kWaitingMetadataBytesMax = 256;
+
+bool has_same_leader_epoch(const meta::Image& before, const meta::Image* after,
+                           const client::TopicPartition& partition) {
+  const auto& [topic, index] = partition;
+  const meta::Partition* earlier = before.partition(topic, index);
+  const meta::Partition* later = after != nullptr ? after->partition(topic, index) : nullptr;
+  return earlier != nullptr && later != nullptr && earlier->leader_epoch == later->leader_epoch;
+}
+
+}  // namespace
+
+io::Task<void> GroupSync::await_results(Pass& pass, meta::ImagePtr image,
+                                        std::vector<Group>& groups) {
+  std::set<client::TopicPartition> rising;
+  for (const Group& group : groups) {
+    for (const Group::Commit& each : group.commits) {
+      if (each.rises()) rising.insert(each.partition);
+    }
+  }
+  if (!rising.empty() && !MUTANT("link-copies-offsets-early")) {
+    const auto copies = co_await ends_.read(pass.link, pass.skipped_topics);
+    if (copies) barrier_.observe(*copies);
+    if (!copies) barrier_.fail(copies.error().what);
+  }
+  const bool has_passed = barrier_.passed_look() == barrier_.last_look();
+  std::vector<OffsetQuestion> questions;
+  for (const client::TopicPartition& each : rising) {
+    if (!has_passed && image->partition(each.first, each.second) != nullptr)
+      questions.push_back(question_here(*image, each, client::kEarliest));
+  }
+  const OffsetAnswers starts = co_await read_offsets(host_.local(), std::move(questions));
+  const meta::ImagePtr latest = host_.image_for(pass.link);
+  for (Group& group : groups) {
+    // A failover, a resync or an election may have come in between.
+    std::erase_if(group.commits, [&](const Group::Commit& each) {
+      const bool is_outdated = !has_same_leader_epoch(*image, latest.get(), each.partition);
+      if (is_outdated) group.status.behind_on.insert(each.partition.first);
+      return is_outdated;
+    });
+    if (!has_passed && std::ranges::any_of(group.commits, &Group::Commit::rises)) {
+      hold_commits(pass, *image, starts, group);
+    } else {
+      histories_[group.status.name].waiting.reset();
+    }
+    for (const Group::Commit& each : group.commits) {
+      if (each.rises()) group.status.behind_on.insert(each.partition.first);
+    }
+  }
+}
+
+// Lowers each commit to an earlier offset that has passed. It may always reach the log's start,
+// because auto.offset.reset could skip everything if the group had no offset within the log.
+void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetAnswers& starts,
+                             Group& group) {
+  History& history = histories_[group.status.name];
+  Waiting passed;
+  const bool begins = !history.waiting || history.waiting->look <= barrier_.passed_look();
+  if (begins) {
+    const auto copied_as_of = history.waiting ? history.waiting->read_at : last_pass_began_;
+    if (history.waiting) passed = std::move(*history.waiting);
+    history.waiting = {
+        .look = barrier_.last_look(), .read_at = pass.began, .copied_as_of = copied_as_of};
+  }
+  for (Group::Commit& each : std::exchange(group.commits, {})) {
+    const client::TopicPartition& partition = each.partition;
+    FollowedOffset allowed{.offset = each.rises() ? starts.at(partition).value_or(-1) : INT64_MAX};
+    if (const auto at = passed.offsets.find(partition);
+        at != passed.offsets.end() && at->second.offset >= allowed.offset) {
+      allowed = at->second;
+    }
+    if (each.offset.offset <= allowed.offset) {
+      group.commits.push_back(std::move(each));
+      continue;
+    }
+    report_hold(pass, *image.topic(partition.first), *history.waiting, group);
+    OffsetHistory forgotten;
+    OffsetHistory& known = remember(history, partition, forgotten);
+    if (begins && &known != &forgotten) {
+      if (each.offset.metadata.size() > kWaitingMetadataBytesMax) each.offset.metadata.clear();
+      history.waiting->offsets[partition] = each.offset;
+    }
+    known.on_commit(allowed);
+    if (allowed.offset > each.expected) {
+      group.commits.push_back({partition, std::move(allowed), each.expected});
+    } else if (each.expected >= 0 && !group.status.is_share &&
+               known.take_renewal(host_.local().now(), renewal_interval())) {
+      const client::CommittedOffset& here = group.here->committed.at(partition);
+      group.commits.push_back({partition,
+                               {here.offset, here.leader_epoch, here.metadata},
+                               each.expected,
+                               known.is_own()});
+    }
+  }
+}
+
+void GroupSync::report_hold(Pass& pass, const meta::Topic& topic, const Waiting& waiting,
+                            Group& group) const {
+  const OffsetHold& hold = barrier_.hold();
+  pass.held.hold = hold;
+  switch (hold.cause) {
+    case OffsetHold::Cause::kTransaction:
+      group.status.awaits_transactions_on.insert(topic.name);
+      break;
+    case OffsetHold::Cause::kRecords:
+      group.status.behind_on.insert(topic.name);
+      break;
+    case OffsetHold::Cause::kNoLongerCopied:
+      if (!std::exchange(group.status.is_held, true)) pass.skip(group.status.name, hold.reason);
+      if (!topic.is_mirror()) return;
+      break;
+  }
+  const base::Duration delay = pass.began - waiting.copied_as_of.value_or(waiting.read_at);
+  pass.held.delay =
+      std::max<base::Duration>({pass.held.delay, delay, std::chrono::milliseconds(1)});
+  if (!waiting.copied_as_of) pass.held.may_be_delayed_longer = true;
+}
+
+}  // namespace broker

@@ -1,0 +1,167 @@
+// Finds out which groups a pass of GroupSync follows, and reads their offsets here.
+#include <algorithm>
+#include <utility>
+
+#include "broker/link/sync/group_pass.h"
+#include "broker/link/sync/share_offsets.h"
+#include "common/base/mutant.h"
+#include "common/meta/link_pattern.h"
+
+namespace broker {
+namespace {
+
+// A consumer group keeps the protocol of its members after they have left.
+bool is_known_to_have_had_members(const admin::ListedGroup& group) {
+  return group.state != "Empty" || (!is_share_group(group) && !group.protocol.empty());
+}
+
+// Returns the partitions whose offsets go when the source's do. Those of a promoted topic or of a
+// group that has moved stay, because the source's are then deleted or expire as a matter of course.
+std::vector<client::TopicPartition> removable_offsets(const meta::Link& link,
+                                                      const meta::Image& image,
+                                                      const GroupOffsets& here) {
+  std::vector<client::TopicPartition> partitions;
+  for (const auto& [partition, offset] : here.committed) {
+    const meta::Topic* topic = image.topic(partition.first);
+    if (!here.followed.contains(partition) || MUTANT("link-keeps-deleted-offsets")) return {};
+    if (is_topic_of(link, topic) && topic->is_mirror()) partitions.push_back(partition);
+  }
+  return partitions;
+}
+
+// Returns whether anything is left.
+bool keep_followed_topics(const meta::Link& link, const meta::Image& image, GroupOffsets& offsets) {
+  const auto is_other = [&](const client::TopicPartition& partition) {
+    return followed_topic(link, image, partition) == nullptr;
+  };
+  std::erase_if(offsets.committed, [&](const auto& each) { return is_other(each.first); });
+  std::erase_if(offsets.unstable, is_other);
+  std::erase_if(offsets.shared_topics, [&](const auto& topic) { return is_other({topic, 0}); });
+  return !offsets.is_empty();
+}
+
+}  // namespace
+
+const meta::Topic* followed_topic(const meta::Link& link, const meta::Image& image,
+                                  const client::TopicPartition& partition) {
+  const meta::Topic* topic = image.topic(partition.first);
+  if (!is_topic_of(link, topic) || partition.second < 0) return nullptr;
+  if (topic->mirror->state == meta::MirrorState::kFailedOver &&
+      !MUTANT("link-follows-after-failover"))
+    return nullptr;
+  const bool was_mirrored = std::cmp_less(partition.second, topic->mirror->first_offsets.size());
+  return was_mirrored || topic->is_mirror() ? topic : nullptr;
+}
+
+const admin::ListedGroup* find_listed(const std::vector<admin::ListedGroup>& groups,
+                                      const std::string& name) {
+  const auto found = std::ranges::lower_bound(groups, name, {}, &admin::ListedGroup::name);
+  return found != groups.end() && found->name == name ? &*found : nullptr;
+}
+
+// The source may have deleted a group while no broker followed it. Its marks here tell of it.
+io::Task<void> GroupSync::recall_copied_groups(Pass& pass,
+                                               const std::vector<admin::ListedGroup>& listed) {
+  std::vector<admin::ListedGroup> asked;
+  for (const admin::ListedGroup& group : pass.local_groups) {
+    if (!is_known_to_have_had_members(group) && !histories_.contains(group.name) &&
+        find_listed(listed, group.name) == nullptr && meta::follows_group(pass.link, group.name)) {
+      asked.push_back(group);
+    }
+  }
+  const auto offsets = co_await read_group_offsets(host_.local(), asked, OffsetView::kStored);
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  for (std::size_t i = 0; i < asked.size() && image != nullptr; ++i) {
+    if (!offsets[i]) {
+      pass.is_complete = false;
+      pass.on_local_error(offsets[i].error());
+    } else if (!removable_offsets(pass.link, *image, *offsets[i]).empty()) {
+      histories_[asked[i].name].is_share = is_share_group(asked[i]);
+    }
+  }
+}
+
+std::vector<GroupSync::Group> GroupSync::select(Pass& pass, const meta::Image& image,
+                                                std::vector<admin::ListedGroup> listed,
+                                                std::vector<client::Try<GroupOffsets>> offsets) {
+  std::vector<Group> groups;
+  for (std::size_t i = 0; i < listed.size(); ++i) {
+    const std::string& name = listed[i].name;
+    if (!offsets[i]) {
+      if (is_denied(offsets[i].error())) {
+        pass.skip(name,
+                  "The link's user needs the permission Describe on this group at the source.");
+      } else {
+        pass.on_source_error(std::move(offsets[i].error()));
+      }
+      continue;
+    }
+    const bool is_share = is_share_group(listed[i]);
+    const admin::ListedGroup* here = find_listed(pass.local_groups, name);
+    if (offsets[i]->is_unsupported) {
+      pass.skip(name, "The source does not tell the offsets of share groups.");
+      continue;
+    }
+    if (!keep_followed_topics(pass.link, image, *offsets[i]) && here == nullptr) continue;
+    if (is_share && MUTANT("link-ignores-share-groups")) continue;
+    if (here != nullptr && is_share_group(*here) != is_share) {
+      pass.skip(name,
+                "It is a share group in only one of the clusters. Delete it here, or exclude it.");
+    } else if (is_share && !image.has_share_groups()) {
+      pass.skip(name, "It is a share group, and this cluster has those turned off.");
+    } else {
+      groups.push_back({.status = {.name = name, .is_share = is_share},
+                        .source = std::move(*offsets[i]),
+                        .listed_here = here});
+    }
+  }
+  return groups;
+}
+
+io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
+  std::vector<Group*> idle;
+  std::vector<admin::ListedGroup> asked;
+  for (Group& group : groups) {
+    FollowedGroup& status = group.status;
+    const admin::ListedGroup* here = group.listed_here;
+    History& history = histories_[status.name];
+    history.is_share = status.is_share;
+    status.has_moved = here != nullptr && here->state != "Empty";
+    if (here != nullptr) {
+      if (status.has_moved || (is_known_to_have_had_members(*here) && !history.has_had_members)) {
+        for (auto& [partition, offset] : history.offsets) offset.disown();
+      }
+      history.has_had_members = is_known_to_have_had_members(*here);
+    }
+    if (status.has_moved) continue;
+    for (const auto& [topic, index] : group.source.unstable)
+      (status.is_share ? status.behind_on : status.awaits_transactions_on).insert(topic);
+    idle.push_back(&group);
+    asked.push_back({.name = status.name,
+                     .type = std::string(status.is_share ? admin::kShareGroupType : ""),
+                     .coordinator = here != nullptr ? here->coordinator : -1});
+  }
+  auto offsets = co_await read_group_offsets(host_.local(), std::move(asked), OffsetView::kStored);
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  for (std::size_t i = 0; i < idle.size() && image != nullptr; ++i) {
+    Group& group = *idle[i];
+    if (!offsets[i]) pass.on_local_error(offsets[i].error());
+    // A group that has offsets and was not listed may have had members.
+    if (!offsets[i] || (group.listed_here == nullptr && !offsets[i]->committed.empty())) {
+      if (group.source.is_empty()) pass.is_complete = false;
+      group.mark_all_behind();
+      continue;
+    }
+    add_missing_share_starts(pass.link, *image, *offsets[i], group.source);
+    if (!histories_[group.status.name].has_had_members)
+      group.gone = removable_offsets(pass.link, *image, *offsets[i]);
+    std::erase_if(group.gone, [&](const client::TopicPartition& each) {
+      return group.source.committed.contains(each) || group.source.unstable.contains(each);
+    });
+    group.here = std::move(*offsets[i]);
+  }
+  std::erase_if(groups,
+                [](const Group& each) { return each.source.is_empty() && each.gone.empty(); });
+}
+
+}  // namespace broker

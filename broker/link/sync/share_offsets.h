@@ -1,0 +1,23 @@
+// What differs for share groups when a link follows them. Only their start offsets are copied, so
+// records that were finished above those are delivered again.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "broker/link/sync/cluster_reads.h"
+
+namespace broker {
+
+// Sets start offsets with the link's mark, in one attempt. The offset -1 removes a start. It fails
+// with NON_EMPTY_GROUP while the group has members. The client outlives the task.
+io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t coordinator,
+                                             std::string group, client::Positions starts);
+
+// Gives a start to each copied partition of the group's topics that has none at the source, because
+// share.auto.offset.reset could skip its records. That is 0, or the start that it has here: Apache
+// Kafka also reports none if it cannot read the state.
+void add_missing_share_starts(const meta::Link& link, const meta::Image& image,
+                              const GroupOffsets& here, GroupOffsets& source);
+
+}  // namespace broker
