@@ -37,6 +37,7 @@ LinkJson settings_json(const proto::LinkRecord& link) {
           {"exclude_groups", names_json(link.excluded_groups())},
           {"acls", link.acls()},
           {"forward_writes", link.forward_writes()},
+          {"tier_mirrors", link.tier_mirrors()},
           {"throttle_bytes_per_second",
            number_if(link.bytes_per_second() > 0, link.bytes_per_second())},
           {"paused", link.paused()},
@@ -62,6 +63,7 @@ LinkJson status_json(const LinkDescription& link) {
   for (const auto& group : link.sync().groups()) {
     groups.push_back({{"name", group.name()},
                       {"state", name_of(group.state())},
+                      {"share", group.is_share()},
                       {"source_members", group.source_members()},
                       {"topics", names_json(group.topics())}});
   }
@@ -74,6 +76,8 @@ LinkJson status_json(const LinkDescription& link) {
   json["groups_age_ms"] = number_or_null(groups_age_ms(link));
   json["group_count"] = link.sync().group_count();
   json["groups_behind"] = link.sync().groups_behind();
+  json["offsets_held_by"] = text_or_null(link.sync().offsets_held_by());
+  json["offsets_delay_ms"] = link.sync().offsets_delay_ms();
   json["acl_count"] = link.acl_count();
   json["groups"] = std::move(groups);
   json["skipped"] = std::move(skipped);
@@ -92,6 +96,7 @@ LinkJson mirror_topic_json(const std::string& link, const MirrorTopic& topic) {
           {"partitions_with_problems", topic.partitions_with_problems()},
           {"partitions_unknown", topic.partitions_unknown()},
           {"open_transactions", topic.open_transactions()},
+          {"skipped_offsets", topic.skipped_offsets()},
           {"partitions", std::move(partitions)}};
 }
 
@@ -109,6 +114,7 @@ LinkJson partition_json(const std::string& link, const std::string& topic,
           {"lag_ms", number_if(is_known, partition.lag_ms())},
           {"contact_age_ms", number_or_null(contact_age_ms(partition))},
           {"open_transactions", number_if(is_known, partition.open_transactions())},
+          {"skipped_offsets", number_if(is_known, partition.skipped_offsets())},
           {"problem", has_problem ? LinkJson(name_of(partition.problem())) : LinkJson()},
           {"message", text_or_null(partition.message())},
           {"command", text_or_null(command_for(link, topic, partition))}};

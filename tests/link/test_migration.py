@@ -84,7 +84,7 @@ def migrate(sites: Sites) -> str:
     moved.await_more()
     direct.stop()
 
-    link.run("promote", "--yes")
+    link.run("promote", "--yes", "--abort-transactions")
     equal(states(link), dict.fromkeys((*CONSUMED, "profiles", "refunds", "sessions"), "promoted"), "the states")
     source_ends = end_offsets(source, "orders")
     readers = [Reader(protocol, target, CONSUMED, protocol, continues=True).start() for protocol in PROTOCOLS]

@@ -50,7 +50,7 @@ def return_to_kafka(sites: Sites) -> None:
     transactor.begin()
     link = mirror_all(sites, old, moldau)
     link.await_same_logs(old, TOPICS)
-    link.run("promote", "--yes")
+    link.run("promote", "--yes", "--abort-transactions")
     link.run("delete", "--yes")
     transactor.producer.abort_transaction(TIMEOUT)  # The old cluster does this when the transaction times out.
     until("both clusters have aborted the open transaction", TIMEOUT,

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -13,9 +14,43 @@
 
 namespace cli {
 
+namespace {
+
+std::string preview_size_text(const proto::PreviewLinkReply::Topic& topic) {
+  if (!topic.has_bytes()) return "unknown";
+  return (topic.lacks_remote_bytes() ? "at least " : "") + human_bytes(topic.bytes());
+}
+
+std::string preview_size_text(const proto::PreviewLinkReply& preview) {
+  std::int64_t sum = 0;
+  bool is_partial = false;
+  for (const auto& topic : preview.topics()) {
+    if (!topic.skipped_because().empty()) continue;
+    sum += std::clamp<std::int64_t>(topic.bytes(), 0, INT64_MAX - sum);
+    is_partial = is_partial || !topic.has_bytes() || topic.lacks_remote_bytes();
+  }
+  if (is_partial && sum == 0) return "unknown";
+  return (is_partial ? "at least " : "") + human_bytes(sum);
+}
+
+std::string preview_tiers_text(const proto::PreviewLinkReply::Topic& topic) {
+  if (topic.is_tiered_at_source()) return topic.is_tiered_here() ? "both" : "source";
+  return topic.is_tiered_here() ? "here" : "no";
+}
+
+std::string preview_acls_text(const proto::PreviewLinkReply& preview, bool color) {
+  if (preview.acls().empty()) return "";
+  std::string text = "\n" + bold("ACLs", color) + "\n";
+  for (const std::string& acl : preview.acls()) text += link_paragraph(acl);
+  const int more = preview.acl_count() - preview.acls_size();
+  return more > 0 ? text + link_paragraph(fmt::format("There are {} more.", more)) : text;
+}
+
+}  // namespace
+
 std::string link_preview_text(const proto::PreviewLinkReply& preview, const proto::LinkRecord& link,
                               const LinkTextStyle& style) {
-  Table table({{"TOPIC"}, {"PARTITIONS", true}, {"RECORDS", true}});
+  Table table({{"TOPIC"}, {"PARTITIONS", true}, {"RECORDS", true}, {"SIZE", true}, {"TIERED"}});
   NamesByReason skipped;
   std::vector<std::string> names;
   std::int64_t partitions = 0;
@@ -28,7 +63,8 @@ std::string link_preview_text(const proto::PreviewLinkReply& preview, const prot
     names.push_back(topic.name());
     partitions += topic.partitions();
     records += static_cast<double>(topic.records());
-    table.add({topic.name(), std::to_string(topic.partitions()), human_count(topic.records())});
+    table.add({topic.name(), std::to_string(topic.partitions()), human_count(topic.records()),
+               preview_size_text(topic), preview_tiers_text(topic)});
   }
   const auto listed = [&](const std::vector<std::string>& all) {
     return all.empty() ? "0" : fmt::format("{} ({})", all.size(), first_names(all, style.wide));
@@ -39,12 +75,14 @@ std::string link_preview_text(const proto::PreviewLinkReply& preview, const prot
   facts.add("Partitions", human_count(partitions));
   facts.add("Records to copy",
             human_count(static_cast<std::int64_t>(std::clamp(records, 0.0, 9e18))));
+  facts.add("Replica size", preview_size_text(preview));
   facts.add("Groups", link.groups().empty()
                           ? "not copied; add --groups '*' to copy their offsets"
                           : listed({preview.groups().begin(), preview.groups().end()}));
   facts.add("ACLs", link.acls() ? human_count(preview.acl_count()) : "not copied");
   std::string text = facts.draw(style.color);
   if (style.wide && !table.empty()) text += "\n" + table.draw(style.color);
+  if (style.wide) text += preview_acls_text(preview, style.color);
   if (!skipped.empty())
     text += "\n" + bold("Skipped", style.color) + "\n" + reasons_text(skipped, style.wide);
   NamesByReason missing;
@@ -106,13 +144,37 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
     summary += " The link copies no group offsets.";
   } else if (const auto age_ms = admin::groups_age_ms(link)) {
     summary += fmt::format(
-        " The groups' offsets were read {} ago, so consumers repeat what they have read since.",
-        human_span(age_ms));
+        " The groups' offsets were read {}{} ago, so consumers repeat what they have read since.",
+        link.sync().may_be_delayed_longer() ? "at least " : "",
+        human_span(*age_ms + link.sync().offsets_delay_ms()));
   } else {
     summary += " It is unknown when the groups' offsets were last read.";
   }
   return mirror_partition_table(rows, color) + rows_left_out(total, "partitions", "--json") + "\n" +
          link_paragraph(summary, "");
+}
+
+std::int64_t open_transactions_of(const MirrorTopics& topics) {
+  std::int64_t count = 0;
+  for (const admin::MirrorTopic* topic : topics) count += topic->open_transactions();
+  return count;
+}
+
+std::string aborts_sentence(const MirrorTopics& topics) {
+  const std::int64_t count = open_transactions_of(topics);
+  return count == 0 ? "" : fmt::format(" This aborts {}.", counted(count, "open transaction"));
+}
+
+std::vector<std::string> groups_active_at_source(const admin::LinkDescription& link,
+                                                 const MirrorTopics& topics) {
+  std::set<std::string> selected;
+  for (const admin::MirrorTopic* topic : topics) selected.insert(topic->name());
+  std::vector<std::string> names;
+  for (const auto& group : link.sync().active_groups()) {
+    if (std::ranges::any_of(group.topics(), [&](auto& each) { return selected.contains(each); }))
+      names.push_back(group.name());
+  }
+  return names;
 }
 
 std::string resync_text(const MirrorTopics& topics) {

@@ -2,6 +2,7 @@
 // messages from the source are escaped. These functions are pure.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -24,5 +25,12 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
 std::string resync_text(const MirrorTopics& topics);
 // Lists the topics that are not done, with one paragraph for each reason.
 std::string unfinished_text(const proto::AlterMirrorsReply& reply);
+
+std::int64_t open_transactions_of(const MirrorTopics& topics);
+// It begins with a space, or is empty if no transaction is open.
+std::string aborts_sentence(const MirrorTopics& topics);
+// Returns the groups whose members read one of the topics at the source.
+std::vector<std::string> groups_active_at_source(const admin::LinkDescription& link,
+                                                 const MirrorTopics& topics);
 
 }  // namespace cli

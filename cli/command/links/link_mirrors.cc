@@ -32,6 +32,7 @@ struct MirrorStepOptions {
   std::string max_wait = "5m";
   bool yes = false;
   bool dry_run = false;
+  bool abort_transactions = false;
 };
 
 // One run of one of the three commands.
@@ -56,6 +57,7 @@ class MirrorStep {
   void note_earlier_promotions();
   void await_listing(bool is_fresh);
   void warn_of_skipped();
+  void warn_of_members();
   bool repeat(AlterMirrorsRequest::Action action, bool validate_only);
   std::int64_t note_promoted();
   void finish(const std::string& verb, std::int64_t transactions, Json more);
@@ -70,20 +72,10 @@ class MirrorStep {
   std::optional<std::string> failure_;       // It says why the command gave up.
   std::vector<std::string> skipped_groups_;  // The command has warned of these.
   std::vector<std::string> skipped_;         // The last warning has named these topics.
+  std::vector<std::string> active_groups_;
   std::set<std::string> promoted_before_;
   std::map<std::string, std::int32_t> promoted_epochs_;  // This run has promoted these topics.
 };
-
-std::int64_t open_transactions_of(const MirrorTopics& topics) {
-  std::int64_t count = 0;
-  for (const admin::MirrorTopic* topic : topics) count += topic->open_transactions();
-  return count;
-}
-
-std::string aborts_sentence(const MirrorTopics& topics) {
-  const std::int64_t count = open_transactions_of(topics);
-  return count == 0 ? "" : fmt::format(" This aborts {}.", counted(count, "open transaction"));
-}
 
 Json mirror_partitions_json(const std::string& link, const MirrorTopics& topics, bool for_resync) {
   Json json = Json::array();
@@ -105,13 +97,14 @@ void MirrorStep::promote() {
   await_listing(false);
   if (mirrors().empty() || unmatched_pattern()) await_listing(true);
   warn_of_skipped();
+  warn_of_members();
   require_matches();
   if (!options_.yes && !options_.dry_run && !mirrors().empty()) {
     context_.confirm(
         false,
         fmt::format("Promote {} of link {}? Later writes to the source are not copied.{}",
                     counted(std::ssize(mirrors()), "topic"), options_.name,
-                    aborts_sentence(mirrors())),
+                    options_.abort_transactions ? aborts_sentence(mirrors()) : ""),
         "promoting ends the mirroring, and needs confirmation");
     // The user may have stopped the clients while the question was open.
     waiter_.restart();
@@ -120,6 +113,7 @@ void MirrorStep::promote() {
   // The first validation need not wait for the listing, so a refusal comes sooner.
   if (repeat(AlterMirrorsRequest::PROMOTE, true)) await_listing(true);
   warn_of_skipped();
+  warn_of_members();
   if (!repeat(AlterMirrorsRequest::PROMOTE, true) || options_.dry_run) {
     link_ = calls_.describe();
     return finish("promote", failure_ ? 0 : open_transactions_of(mirrors()), Json::object());
@@ -253,12 +247,19 @@ void MirrorStep::warn_of_skipped() {
   warn("offsets of the groups", skipped_groups(link_), skipped_groups_);
 }
 
+void MirrorStep::warn_of_members() {
+  const auto names = groups_active_at_source(link_, mirrors());
+  if (std::exchange(active_groups_, names) == names || names.empty()) return;
+  context_.remark("warning: these groups still have members at the source: " + quoted_names(names));
+}
+
 // Returns whether all topics are done. Otherwise it sets `failure_`.
 bool MirrorStep::repeat(AlterMirrorsRequest::Action action, bool validate_only) {
   AlterMirrorsRequest request;
   request.set_action(action);
   request.mutable_topics()->Assign(patterns_.begin(), patterns_.end());
   request.set_validate_only(validate_only);
+  request.set_abort_transactions(options_.abort_transactions);
   for (MirrorStepWait wait; !failure_;) {
     request.set_waited_ms(waiter_.waited_ms());
     reply_ = calls_.alter_mirrors(request);
@@ -323,6 +324,7 @@ void MirrorStep::finish(const std::string& verb, std::int64_t transactions, Json
                  {"aborted_transactions", transactions},
                  {"topics", std::move(topics)}};
     if (verb != "resync") json["skipped_topics"] = skipped_;
+    if (verb == "promote") json["groups_with_members"] = active_groups_;
     json.update(more);
     context_.print_json(json);
   } else if (verb == "resync" && reply_.topics().empty()) {
@@ -335,6 +337,9 @@ void MirrorStep::finish(const std::string& verb, std::int64_t transactions, Json
         earlier > 0 ? fmt::format("; {} had been promoted before", earlier) : ""));
     if (failure_ && reply_.topics_size() > 1) context_.print(unfinished_text(reply_));
   }
+  if (!failure_ && verb != "resync" && !link_.sync().offsets_held_by().empty())
+    context_.remark("warning: groups may repeat records. " +
+                    escape_control(link_.sync().offsets_held_by()));
   if (!failure_) return;
   throw Failure(fmt::format("cannot {} link {}: {}", verb, options_.name, *failure_),
                 calls_.command("status") + " shows the details, and the command can be repeated");
@@ -355,6 +360,10 @@ void add_mirror_step(CLI::App& link, Context& context, const std::string& name,
   command->add_option("--max-wait", options->max_wait, "Give up after this long (default 5m)")
       ->type_name("TIME");
   command->add_flag("--dry-run", options->dry_run, "Say what would happen, and change nothing");
+  if (name == "promote") {
+    command->add_flag("--abort-transactions", options->abort_transactions,
+                      "Abort open transactions here instead of waiting for them");
+  }
   command->add_flag("-y,--yes", options->yes, "Do not ask for confirmation");
   command->footer(footer);
 }

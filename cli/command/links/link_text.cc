@@ -53,6 +53,7 @@ std::string link_facts_text(const LinkDescription& link, bool color) {
                                   : "not read yet",
                               patterns_text(settings.groups(), settings.excluded_groups())));
   facts.add("ACLs", settings.acls() ? fmt::format("{} copied", link.acl_count()) : "not copied");
+  if (settings.tier_mirrors()) facts.add("Mirrors", "tiered, unless they are compacted");
   facts.add("Writes to mirrors", settings.forward_writes() ? "forwarded to the source" : "refused");
   if (settings.bytes_per_second() > 0)
     facts.add("Throttle", human_bytes(settings.bytes_per_second()) + "/s for each broker");
@@ -63,6 +64,8 @@ std::string mirror_note(const MirrorTopic& topic) {
   std::vector<std::string> notes;
   if (topic.partitions_with_problems() > 0)
     notes.push_back(counted(topic.partitions_with_problems(), "problem"));
+  if (topic.skipped_offsets() > 0)
+    notes.push_back(counted(topic.skipped_offsets(), "offset") + " deleted before the copy");
   if (topic.partitions_unknown() > 0)
     notes.push_back(counted(topic.partitions_unknown(), "partition") + " not reported");
   if (topic.open_transactions() > 0)
@@ -166,6 +169,8 @@ std::string link_status_text(const LinkDescription& link, const LinkTextStyle& s
   }
   if (!rows.empty()) text += "\n" + mirror_partition_table(rows, style.color);
   text += link_group_table(link, style);
+  if (!link.sync().offsets_held_by().empty())
+    text += "\n" + link_paragraph(link.sync().offsets_held_by(), "");
   NamesByReason skipped;
   for (const auto& each : link.sync().skipped())
     skipped[{each.kind(), each.reason()}].push_back(each.name());

@@ -135,6 +135,12 @@ WaitStep CatchUpWait::wait_for_groups(const admin::LinkDescription& link, std::i
   const auto age_ms = admin::groups_age_ms(link);
   if (!age_ms || *age_ms > since_records_ms)
     return {Verdict::kWait, "the groups' offsets are being copied"};
+  if (const auto& sync = link.sync(); sync.offsets_delay_ms() > 0) {
+    if (sync.are_offsets_held_for_good())
+      return {Verdict::kGiveUp, as_clause(sync.offsets_held_by())};
+    if (sync.may_be_delayed_longer() || *age_ms + sync.offsets_delay_ms() > waited_ms)
+      return {Verdict::kWait, as_clause(sync.offsets_held_by())};
+  }
   for (const auto& group : link.sync().groups()) {
     if (group.state() == proto::LinkSyncStatus::Group::BEHIND && group.source_members() == 0 &&
         since_records_ms < kIdleGroupTimeoutMs) {

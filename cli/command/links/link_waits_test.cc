@@ -47,6 +47,17 @@ TEST(CatchUpWait, BusyTopicHasCaughtUpOnceItPassesTheEndThatWasSeenFirst) {
             WaitVerdict::kDone);
 }
 
+TEST(CatchUpWait, OffsetsThatAreHeldBackMustBeFromAfterItsStart) {
+  CatchUpWait wait;
+  admin::LinkDescription link = link_with({});
+  link.mutable_sync()->set_offsets_delay_ms(60'000);
+  EXPECT_EQ(wait.next(link, 1000).verdict, WaitVerdict::kWait);
+  EXPECT_EQ(wait.next(link, 50'000).verdict, WaitVerdict::kWait);
+  EXPECT_EQ(wait.next(link, 70'000).verdict, WaitVerdict::kDone);
+  link.mutable_sync()->set_are_offsets_held_for_good(true);
+  EXPECT_EQ(wait.next(link, 70'000).verdict, WaitVerdict::kGiveUp);
+}
+
 TEST(CatchUpWait, TopicsAndGroupsMustHaveBeenReadAgain) {
   CatchUpWait wait;
   admin::LinkDescription link = link_with({});

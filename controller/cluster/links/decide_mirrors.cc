@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/mutant.h"
 #include "common/meta/link_pattern.h"
 #include "common/meta/reportable_text.h"
 #include "controller/cluster/links/decide_links.h"
@@ -30,7 +31,8 @@ std::string no_report_of(std::size_t index) {
   return "No leader of partition " + std::to_string(index) + " has reported lately.";
 }
 
-std::optional<std::string> why_promotion_waits(const proto::MirrorPartitionStatus& status) {
+std::optional<std::string> why_promotion_waits(const proto::MirrorPartitionStatus& status,
+                                               bool may_abort) {
   const auto partition = [&] { return "partition " + std::to_string(status.partition()); };
   if (status.problem() != proto::MirrorPartitionStatus::NONE) return describe_problem(status);
   if (status.source_end_offset() < 0) {
@@ -39,6 +41,11 @@ std::optional<std::string> why_promotion_waits(const proto::MirrorPartitionStatu
   if (status.lag_ms() > kPromotionLagMsMax) {
     return "The mirror of " + partition() + " is " + std::to_string(status.lag_ms()) +
            " ms behind the source.";
+  }
+  if (status.open_transactions() > 0 && !may_abort && !MUTANT("link-promotes-open-transactions")) {
+    return "A transaction is open in " + partition() +
+           " at the source. Let its producer finish, wait until it times out, or abort it here "
+           "with --abort-transactions.";
   }
   if (status.quiet_ms() < kPromotionQuietMs) {
     return "The link is checking that no producer writes to " + partition() + " at the source.";
@@ -104,14 +111,21 @@ void MirrorSteps::look_at_coordinator() {
         "The link cannot follow the topic. " +
         meta::reportable_text(skipped.reason(), kReportedTextBytesMax);
   }
+  std::set<std::string> forced;
+  if (request_.abort_transactions()) {
+    forced.insert(sync.topics_awaiting_transactions().begin(),
+                  sync.topics_awaiting_transactions().end());
+  }
   for (const auto& group : sync.groups()) {
     if (group.state() != proto::LinkSyncStatus::Group::BEHIND) continue;
     for (const std::string& topic : group.topics()) {
-      if (why_topic_waits_.contains(topic)) continue;
-      why_topic_waits_[topic] = "The offsets of the group '" +
-                                meta::reportable_text(group.name(), kReportedTextBytesMax) +
-                                "' are still changing at the source, or could not be copied yet. "
-                                "Stop its consumers at the source.";
+      if (why_topic_waits_.contains(topic) || forced.contains(topic)) continue;
+      why_topic_waits_[topic] =
+          "The offsets of the group '" +
+          meta::reportable_text(group.name(), kReportedTextBytesMax) +
+          "' are still changing at the source, or could not be copied yet. "
+          "Stop its consumers at the source." +
+          (sync.offsets_held_by().empty() ? "" : " " + sync.offsets_held_by());
     }
   }
 }
@@ -152,7 +166,9 @@ MirrorOutcome MirrorSteps::promote(const meta::Topic& topic) {
       if (auto why = why_not_promotable(report->status)) return mirror_refused(std::move(*why));
     }
     if (why_waiting) continue;
-    why_waiting = report == nullptr ? no_report_of(index) : why_promotion_waits(report->status);
+    why_waiting = report == nullptr
+                      ? no_report_of(index)
+                      : why_promotion_waits(report->status, request_.abort_transactions());
   }
   if (why_waiting) return mirror_waits(std::move(*why_waiting));
   if (why_all_wait_) return mirror_waits(*why_all_wait_);

@@ -96,6 +96,27 @@ TEST_F(DecideMirrors, PromotesOnlyWhatHasCaughtUp) {
   EXPECT_EQ(mirror().state, State::kMirroring);
 }
 
+// Goal: only a caller who asks for it passes open transactions and the offsets that they hold back.
+TEST_F(DecideMirrors, WaitsForOpenTransactions) {
+  mirrors.set_validate_only(true);
+  report_second([](Status& status) { status.set_open_transactions(1); });
+  EXPECT_EQ(ask(Action::PROMOTE), Outcome::WAITING);
+  EXPECT_TRUE(last_message.contains("open in partition 1")) << last_message;
+  mirrors.set_abort_transactions(true);
+  EXPECT_EQ(ask(Action::PROMOTE), Outcome::DONE);
+  report();
+  proto::LinkSyncStatus status;
+  status.add_groups()->set_state(proto::LinkSyncStatus::Group::BEHIND);
+  status.mutable_groups(0)->add_topics("t");
+  report_sync(status);
+  EXPECT_EQ(ask(Action::PROMOTE), Outcome::WAITING);
+  status.add_topics_awaiting_transactions("t");
+  report_sync(status);
+  EXPECT_EQ(ask(Action::PROMOTE), Outcome::DONE);
+  mirrors.set_abort_transactions(false);
+  EXPECT_EQ(ask(Action::PROMOTE), Outcome::WAITING);
+}
+
 // Goal: a promotion needs offsets that were read after the caller first asked, and no group that
 // is behind on the topic.
 TEST_F(DecideMirrors, WaitsForGroups) {

@@ -105,7 +105,8 @@ void show_groups_behind(const GaugedLink& link, const EmitGauge& emit) {
 
 void show_groups_age(const GaugedLink& link, const EmitGauge& emit) {
   if (!link.has_sync() || link.sync().groups_age_ms() < 0) return;
-  emit({}, static_cast<double>(link.sync().groups_age_ms()) / 1000);
+  emit({},
+       static_cast<double>(link.sync().groups_age_ms() + link.sync().offsets_delay_ms()) / 1000);
 }
 
 void show_errors(const GaugedLink& link, const EmitGauge& emit) {
@@ -134,7 +135,9 @@ constexpr LinkGauge kLinkGauges[] = {
     {"moldau_link_groups_behind",
      "Groups whose offsets a link's last pass changed or could not copy.", show_groups_behind},
     {"moldau_link_groups_age_seconds",
-     "The time since a link's last complete pass over the source's groups began.", show_groups_age},
+     "The time since a link's last complete pass over the source's groups began, plus the age of "
+     "the offsets that it holds back.",
+     show_groups_age},
     {"moldau_link_errors",
      "Brokers that cannot use a link's credentials or source, plus 1 if its last pass over topics, "
      "groups and ACLs failed.",

@@ -42,9 +42,13 @@ proto::LinkSyncStatus bounded_sync(proto::LinkSyncStatus sync) {
   sync.set_error(meta::reportable_text(sync.error(), kReportedTextBytesMax));
   sync.set_topics_age_ms(bounded_ms(sync.topics_age_ms(), -1));
   sync.set_groups_age_ms(bounded_ms(sync.groups_age_ms(), -1));
+  sync.set_offsets_delay_ms(bounded_ms(sync.offsets_delay_ms(), 0));
+  sync.set_offsets_held_by(meta::reportable_text(sync.offsets_held_by(), kReportedTextBytesMax));
   if (sync.ByteSizeLong() > kSyncStatusBytesMax) sync.clear_skipped();
   if (sync.ByteSizeLong() > kSyncStatusBytesMax) {
     sync.clear_groups();
+    sync.clear_active_groups();
+    sync.clear_topics_awaiting_transactions();
     // Without the groups, nothing tells which topics could be promoted.
     if (sync.groups_behind() > 0) sync.set_groups_age_ms(-1);
   }

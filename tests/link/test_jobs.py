@@ -1,0 +1,110 @@
+"""After a move, each input of a job either has its output here, or is read again."""
+
+import functools
+from typing import Any
+
+from confluent_kafka import TopicPartition
+
+from harness.checks import check, equal
+from harness.link import TIMEOUT, Link, Sites
+from harness.process import run, start_together
+from harness.suite import Suite
+from link.clients import Reader, Transactor, commit, committed, read_all, write
+from link.steps import await_caught_up, create_topic, mirror_all, run_tests
+
+
+def start_sites(sites: Sites, from_kafka: bool) -> Any:
+    nodes = sites.new_kafka() if from_kafka else sites.new_moldau(), sites.new_moldau()
+    start_together(nodes)
+    for topic in "orders", "invoices":
+        create_topic(sites, nodes[0].bootstrap, topic, 1)
+    write(nodes[0].bootstrap, ["orders"], 8)
+    return nodes
+
+
+def await_hold(link: Link, words: str) -> None:
+    link.until("the status says what holds the offsets back",
+               lambda: words in (link.json("status", code=None)["offsets_held_by"] or ""))
+
+
+def promote_beside_a_job(from_kafka: bool, sites: Sites) -> None:
+    a, b = (node.bootstrap for node in start_sites(sites, from_kafka))
+    reader = Reader("billing", a, ["orders"], commits=False)
+    job = Transactor("invoice", a, ["invoices"], "billing")
+    job.begin()
+    commit(a, "other", "orders", [5])
+    check(reader.consumer.poll(TIMEOUT) is not None, "the job reads nothing")
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    equal(committed(b, "other", "orders")[0][0], 5, "an offset beside the open transaction")
+    refused = link.json("promote", "--yes", "--max-wait", "5s", code=1)
+    check("A transaction is open" in refused["topics"][0]["reason"], refused)
+    forced = link.json("promote", "--yes", "--abort-transactions")
+    equal((forced["aborted_transactions"], forced["groups_with_members"]), (1, ["billing"]), "the report")
+    job.producer.send_offsets_to_transaction([TopicPartition("orders", 0, 8)],
+                                             reader.consumer.consumer_group_metadata(), TIMEOUT)
+    job.producer.commit_transaction(TIMEOUT)
+    await_hold(link, "invoices-0, which has more records")
+    equal((read_all(b, ["invoices"]), committed(b, "billing", "orders")[0][0]), ([], 0), "the invoices and the offset")
+    reader.finish()
+
+
+def fail_over_in_parts(sites: Sites) -> None:
+    a, b = (node.bootstrap for node in start_sites(sites, False))
+    commit(a, "billing", "orders", [2])
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("failover", "--topics", "invoices", "--yes")
+    write(a, ["invoices"], 6)
+    commit(a, "billing", "orders", [8])
+    await_hold(link, "invoices-0")
+    link.run("status", "--wait", code=1)
+    check("billing" in link.run("failover", "--yes"), "the failover does not name the group")
+    link.until("no group is followed", lambda: link.json("status", code=None)["group_count"] == 0)
+    equal(committed(b, "billing", "orders")[0][0], 2, "the offset")
+
+
+def work(sites: Sites, bootstrap: str, count: int) -> list[str]:
+    """Finishes so many jobs, and returns their partitions and offsets."""
+    return sorted(run([sites.binaries / "moldau", "consume", "orders", "-g", "workers", "--queue", "-n", str(count),
+                       "-f", "%p:%o", "-b", bootstrap], timeout=TIMEOUT).out.split())
+
+
+def seek_workers(sites: Sites, bootstrap: str, offset: int) -> None:
+    sites.commands(bootstrap).run("group", "seek", "workers", "--type", "share", "--topic", "orders:0",
+                                  "--to", str(offset), "--execute")
+
+
+def move_a_queue(from_kafka: bool, sites: Sites) -> None:
+    source, target = start_sites(sites, from_kafka)
+    a, b = source.bootstrap, target.bootstrap
+    seek_workers(sites, a, 7)
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("pause")
+    target.restart()
+    seek_workers(sites, a, 2)
+    equal(work(sites, a, 3), ["0:2", "0:3", "0:4"], "the jobs at the source")
+    check("7 here and lower" in link.run("verify", code=1), "verify does not name the share group")
+    sites.commands(a).run("topic", "alter", "orders", "-p", "2")
+    sites.commands(a).run("produce", "orders", "-p", "1", lines="a\nb\n")
+    link.run("resume")
+    link.run("promote", "--yes")
+    link.run("verify")
+    # Apache Kafka stores a new start offset only with the next acknowledgement.
+    jobs = [*(f"0:{offset}" for offset in range(2 if from_kafka else 5, 8)), "1:0", "1:1"]
+    equal(work(sites, b, len(jobs)), jobs, "the jobs here")
+    target.restart()
+    await_caught_up(link)
+    equal([(each["share"], each["state"]) for each in link.json("status")["groups"]], [(True, "moved")], "the groups")
+    sites.commands(b).run("produce", "orders", "-p", "0", lines="c\n")
+    equal(work(sites, b, 1), ["0:8"], "the next job")
+
+
+def run_jobs(suite: Suite, sites: Sites) -> None:
+    run_tests(suite, sites, {"jobs: offsets stop when the results are failed over": fail_over_in_parts}, long=True)
+    for name, from_kafka in ("Moldau", False), ("Apache Kafka", True):
+        run_tests(suite, sites, {f"jobs: a queue moves from {name}": functools.partial(move_a_queue, from_kafka)},
+                  long=from_kafka)
+        run_tests(suite, sites, {f"jobs: a promotion meets a transaction of {name}":
+                                 functools.partial(promote_beside_a_job, from_kafka)}, long=True)
