@@ -70,7 +70,7 @@ def fail_over_and_return(sites: Sites) -> None:
 def report_problems(sites: Sites) -> None:
     source, target = two_nodes(sites)
     a, b, at_source = source.bootstrap, target.bootstrap, sites.commands(source.bootstrap)
-    topics = ["deleted", "gap", "healthy", "recreated"]
+    topics = ["deleted", "healthy", "recreated"]
     for topic in topics:
         create_topic(sites, a, topic, 1)
     copied = write(a, topics, 10)
@@ -81,25 +81,21 @@ def report_problems(sites: Sites) -> None:
     target.stop()
     at_source.run("topic", "delete", "deleted", "recreated", "--yes")
     create_topic(sites, a, "recreated", 1)
-    write(a, ["gap", "healthy", "recreated"], 20, "missed")
-    write(a, ["gap"], 5, "kept")
-    at_source.run("topic", "delete-records", "gap", "--before", "30", "--yes")
+    write(a, ["healthy", "recreated"], 20, "missed")
     target.start()
     link.run("resume")
-    lasting = {"deleted-0": "deleted", "recreated-0": "recreated"}
-    await_problems(link, {**lasting, "gap-0": "gap"})
-    check("moldau link resync" in link.run("status", code=1), "the status does not say how to resolve the gap")
+    await_problems(link, {"deleted-0": "deleted", "recreated-0": "recreated"})
+    check("moldau link failover" in link.run("status", code=1), "the status does not say how to keep the records")
     link.await_same_logs(a, ["healthy"])
-    stopped = ["deleted", "gap", "recreated"]
+    stopped = ["deleted", "recreated"]
     check_exactly_once(read_all(b, stopped), [record for record in copied if record.topic in stopped], "a consumer")
     if sites.long:  # The command takes five seconds to accept a refusal.
         refused = link.json("promote", "--yes", "--topics", ",".join(stopped), code=1)
-        equal([topic["outcome"] for topic in refused["topics"]], ["refused"] * 3, f"the outcomes in {refused}")
+        equal([topic["outcome"] for topic in refused["topics"]], ["refused"] * 2, f"the outcomes in {refused}")
 
-    link.run("resync", "--topics", "gap", "--yes")
     sites.commands(b).run("topic", "delete", "deleted", "recreated", "--yes")
-    link.await_same_logs(a, ["gap", "recreated"])
-    equal([offsets(b, "gap"), end_offsets(b, "recreated")], [[(30, 35)], [20]], "the offsets")
+    link.await_same_logs(a, ["recreated"])
+    equal(offsets(b, "recreated"), [(0, 20)], "the offsets")
     await_problems(link, {})
     await_verified(link)
 
@@ -196,4 +192,4 @@ def run_recovery(suite: Suite, sites: Sites) -> None:
         "recovery: a lagging compacted mirror stops only if it has missed a tombstone": outlast_tombstones,
         "recovery: no consumer skips the records that a resync replaces": replace_records,
         "recovery: a resync copies a segment that the mirror has lost": lose_mirror_segment,
-        "recovery: deleted and recreated topics and a gap are reported and resolved": report_problems})
+        "recovery: deleted and recreated topics are reported and resolved": report_problems})

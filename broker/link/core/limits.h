@@ -37,6 +37,13 @@ inline constexpr std::size_t kLagSamplesMax = 64;
 // unable to reach them, so it believes a leader that has told the offset for that long.
 inline constexpr std::chrono::milliseconds kStartConfirmationPause{250};
 inline constexpr std::chrono::seconds kStartConfirmationMax{15};
+// After so many skips in a row, the start rises faster than it is confirmed, and is believed.
+inline constexpr int kConfirmedSkipsMax = 3;
+// A skip waits so long for the groups' offsets, and then counts as a loss without them.
+inline constexpr std::chrono::seconds kSkipGroupsWaitMax{30};
+// A loss names so many groups, and cuts each name to this size.
+inline constexpr std::size_t kSkipGroupsNamedMax = 4;
+inline constexpr std::size_t kSkipGroupNameBytesMax = 80;
 // A link runs so many checks for missed tombstones at once on a broker. Each remembers so many keys
 // in one pass and about so many batches, and stops decompressing an answer after so many bytes.
 inline constexpr std::int32_t kChecksMax = 4;
@@ -165,10 +172,10 @@ inline constexpr std::size_t kVerifyRoundBrokersMax = 6;
 // is not the same on both sides.
 inline constexpr std::size_t kVerifyDecompressedBytesMax = 64 << 20;
 // A verification remembers so many records of compacted topics that only one side has. While the
-// memory is full, it does not check further ones. Each takes 25 bytes of the cursor.
+// memory is full, further ones stay undecided. Each takes 25 bytes of the cursor.
 inline constexpr std::size_t kVerifyUnexplainedMax = 65'536;
-// It searches so many fetches behind the common end for what explains them, and else lets them
-// pass.
+// It searches so many fetches behind the common end for what explains them, and else leaves them
+// undecided.
 inline constexpr std::int32_t kVerifyStepsAheadMax = 64;
 // The comparison of a partition's batches ends after so many differences, and says so.
 inline constexpr std::int32_t kVerifyPartitionDifferencesMax = 20;

@@ -76,8 +76,7 @@ RangeVerdict judge_range(OffsetRange mirror, OffsetRange source, base::Offset fi
   if (mirror.end > source.end) return RangeVerdict::kTruncated;
   if (mirror.end >= source.start) return RangeVerdict::kFetchAgain;
   const bool has_not_begun = mirror.start == mirror.end && source.start <= first_offset;
-  return has_not_begun || MUTANT("link-skips-gaps") ? RangeVerdict::kStartAtSource
-                                                    : RangeVerdict::kGap;
+  return has_not_begun ? RangeVerdict::kStartAtSource : RangeVerdict::kGap;
 }
 
 BatchSurvey survey_batches(base::BytesView records, base::Offset from) {

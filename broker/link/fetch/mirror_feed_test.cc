@@ -141,8 +141,7 @@ TEST_F(FeedFromSource, StopsIfTheSourceHasDeletedWhatCouldDiverge) {
   EXPECT_EQ(end(), base::Offset(2));
 }
 
-// Goal: in a resync, a compacted log goes on in another epoch only if the source has its last
-// batch.
+// Goal: a compacted log goes on in another epoch only if the source has its last batch.
 TEST_F(FeedFromSource, LooksForItsLastBatchInACompactedSource) {
   needs_last_batch = true;
   assign();

@@ -150,6 +150,7 @@ void MirrorSet::step() {
   home().timers().set(step_timer_, next);
   if (reads_metadata) scope_.spawn(read_metadata());
   if (!drops_.empty() && !is_lowering_) scope_.spawn(lower_and_cut());
+  if (!skips_.empty() && !is_finding_readers_) scope_.spawn(skip_gaps());
   if (!is_confirming_starts_) scope_.spawn(confirm_starts());
   ask_for_offsets(are_ends_due);
 }
@@ -168,7 +169,7 @@ void MirrorSet::tend(Items::iterator at) {
   item.feed->refuse_compacted(refuses_compacted);
   if (!refuses_compacted) item.check_count = 0;
   if (!item.feed->has_agreed()) return;
-  set_problem(item, proto::MirrorPartitionStatus::NONE, "");
+  on_agreed(item);
   follow_start(item);
   if ((item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item)) ||
       (item.is_in(meta::MirrorState::kPromoting) && has_finished_promotion(item))) {
@@ -247,6 +248,7 @@ void MirrorSet::describe(Item& item, proto::MirrorPartitionStatus& status) {
   status.set_contact_age_ms(observed_at ? whole_milliseconds(now - *observed_at) : -1);
   status.set_problem(item.problem);
   status.set_message(item.message);
+  status.set_skipped_offsets(item.skipped_count);
   if (const auto gap = next_gap_of(*item.partition);
       gap && (item.problem == Status::NONE || item.problem == Status::UNAVAILABLE)) {
     status.set_problem(Status::GAP);

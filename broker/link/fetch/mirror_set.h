@@ -31,6 +31,7 @@
 #include "common/client/record_calls.h"
 #include "common/io/task_scope.h"
 #include "common/meta/delta.h"
+#include "common/meta/tier/loss.h"
 #include "proto/link.pb.h"
 
 namespace broker {
@@ -87,15 +88,17 @@ class MirrorSet {
     std::string message;
     base::LeaderEpoch needs_epoch{0};
     std::int32_t finished_attempt = 0;
-    std::int32_t ranged_attempt = 0;  // This resync has compared the two logs' start offsets.
-    // The resync with this number has first seen the source start at this offset.
-    std::pair<std::int32_t, base::Offset> first_start{0, base::Offset(0)};
+    std::int32_t ranged_attempt = 0;   // This resync has compared the two logs' start offsets.
     std::int32_t emptied_attempt = 0;  // This resync has begun a new copy.
     // A TombstoneCheck leaves one of these: how far the copy may go on, or why it may not.
     std::shared_ptr<const CheckedTail> checked_tail;
     std::string missed;
     bool has_check_failed = false;  // Its problem stays in the status during the next one.
     std::optional<SourceGap> gap;   // The next feed may pass it.
+    std::int64_t skipped_count = 0;
+    // These two are about the skips since the logs last agreed.
+    int skips_in_a_row = 0;
+    std::optional<base::Instant> groups_unread_since;
     // In a promotion, nothing has been on its way to the source since then.
     std::optional<base::Instant> idle_since;
 
@@ -116,6 +119,12 @@ class MirrorSet {
     Asked asked;
     base::Offset kept_end;
     TruncationReason reason;
+  };
+
+  // A cut that waits until it is known which groups miss these offsets.
+  struct Skip {
+    Asked asked;
+    OffsetRange offsets;
   };
 
   // These are in mirror_set.cc.
@@ -155,10 +164,20 @@ class MirrorSet {
   bool is_source_behind(Items::iterator at);
   void drop(Items::iterator at, base::Offset kept_end, const TruncationReason& reason);
   io::Task<void> lower_and_cut();
-  void cut(Items::iterator at, const TruncationReason& reason);
+  void cut(Items::iterator at, const TruncationReason& reason,
+           std::optional<OffsetRange> skipped = std::nullopt);
+  void on_agreed(Item& item);
   void retry(Items::iterator at, Problem problem, const std::string& message);
   void halt(Items::iterator at, Problem problem, const std::string& message);
   void set_problem(Item& item, Problem problem, const std::string& message);
+
+  // These are in mirror_set_skips.cc.
+  void halt_as_truncated(Items::iterator at, const std::string& message);
+  bool keeps_lost_records(Items::iterator at);
+  void on_gap(Items::iterator at, OffsetRange gap);
+  io::Task<void> skip_gaps();
+  io::Task<void> record_and_skip(Skip skip, std::optional<meta::Loss> loss);
+  void on_skipped(Item& item, OffsetRange skipped);
 
   // These are in mirror_set_starts.cc.
   void follow_start(Item& item);
@@ -207,6 +226,8 @@ class MirrorSet {
   std::set<FollowKey> checking_;
   std::map<FollowKey, Drop> drops_;
   bool is_lowering_ = false;
+  std::map<FollowKey, Skip> skips_;
+  bool is_finding_readers_ = false;
   bool is_confirming_starts_ = false;
   bool has_news_ = false;
   base::Timer step_timer_{[this] { step(); }};

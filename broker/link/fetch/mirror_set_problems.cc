@@ -4,7 +4,6 @@
 
 #include "broker/link/fetch/mirror_set.h"
 #include "broker/link/sync/dropped_offsets.h"
-#include "common/base/mutant.h"
 
 namespace broker {
 namespace {
@@ -28,7 +27,7 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
   if (at == items_.end()) return;
   step_soon();
   Item& item = at->second;
-  if (item.feed->has_agreed()) set_problem(item, Reported::NONE, "");
+  if (item.feed->has_agreed()) on_agreed(item);
   const Partition::Bounds bounds = item.partition->bounds();
   switch (stop.kind) {
     case FeedStop::Kind::kFetchFailed:
@@ -43,13 +42,13 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
       if (bounds.start == bounds.end) return cut(at, BatchDiffers{stop.batch_start});
       return halt(at, Reported::INVALID_BATCH, "The source's batch overlaps those of the mirror.");
     case FeedStop::Kind::kAllDeleted:
-      if (awaits_start(at, bounds.end)) return;
+      if (keeps_lost_records(at) || awaits_start(at, bounds.end)) return;
       // The records would be deleted here anyway, but their producers and transactions would stay.
       return cut(at, StartsOver{bounds.end});
     case FeedStop::Kind::kLacksLast:
       if (item.is_in(meta::MirrorState::kResyncing))
         return drop(at, bounds.start, StartsOver{bounds.start});
-      return retry(at, Reported::UNAVAILABLE, "The resync has ended before the source answered.");
+      return on_compacted(at);
     case FeedStop::Kind::kNeedsEpoch:
       item.needs_epoch = stop.epoch;
       has_news_ = true;
@@ -100,7 +99,7 @@ void MirrorSet::on_divergence(Items::iterator at, EpochEnd source) {
   const auto ours = item.partition->end_of_epoch(source.leader_epoch);
   const base::Offset from = std::min(source.end, ours ? ours->start : bounds.end);
   if (!item.is_in(meta::MirrorState::kResyncing))
-    return halt(at, Reported::TRUNCATED, truncation_message(from, bounds.end));
+    return halt_as_truncated(at, truncation_message(from, bounds.end));
   if (!item.partition->config()->compacts) return drop(at, from, EpochDiverges{source});
   // Compaction at the source can move the end of an epoch, so it does not show where the logs part.
   drop(at, bounds.start, StartsOver{bounds.start});
@@ -119,28 +118,19 @@ void MirrorSet::on_range(Items::iterator at, OffsetRange source) {
       bounds.start == bounds.end && bounds.start >= source.start) {
     return bounds.start == source.start ? cut(at, start_over) : drop(at, source.start, start_over);
   }
-  // A resync skips everything below the source's start, so an election there must not undo it. Only
-  // the first start is confirmed, because one that keeps rising would never be.
-  if (may_discard && source.start > bounds.start && !MUTANT("link-skips-to-any-start")) {
-    if (item.first_start.first != item.mirror().attempt)
-      item.first_start = {item.mirror().attempt, source.start};
-    if (awaits_start(at, std::min(item.first_start.second, source.start))) return;
-  }
   switch (judge_range({bounds.start, bounds.end}, source, first)) {
     case RangeVerdict::kFetchAgain:
       return retry(at, Reported::UNAVAILABLE, "The source refuses an offset that it has.");
     case RangeVerdict::kStartAtSource:
       return cut(at, start_over);
     case RangeVerdict::kGap:
-      if (awaits_start(at, std::max(bounds.end, std::min(first, source.start - 1)) + 1)) return;
-      if (may_discard) return cut(at, start_over);
-      return halt(at, Reported::GAP,
-                  "The source has deleted " +
-                      offsets_text(std::max(bounds.end, first), source.start) +
-                      " before they were copied. Run `moldau link resync` to go on without them.");
+      return on_gap(
+          at, {first < source.start ? std::max(bounds.end, first) : bounds.end, source.start});
     case RangeVerdict::kTruncated:
-      if (may_discard) return drop(at, source.start, start_over);
-      return halt(at, Reported::TRUNCATED, truncation_message(source.end, bounds.end));
+      if (!may_discard) return halt_as_truncated(at, truncation_message(source.end, bounds.end));
+      // The resync drops everything below the source's start, so an election must not undo that.
+      if (source.start > bounds.start && awaits_start(at, source.start)) return;
+      return drop(at, source.start, start_over);
   }
 }
 
@@ -201,7 +191,7 @@ io::Task<void> MirrorSet::lower_and_cut() {
     } else {
       at->second.ranged_attempt = 0;
       const auto problem = at->second.problem;
-      const bool is_named = problem == Reported::GAP || problem == Reported::MISSED_TOMBSTONES;
+      const bool is_named = problem == Reported::MISSED_TOMBSTONES;
       retry(
           at, is_named ? problem : Reported::TRUNCATED,
           "The resync waits until it can lower the groups' offsets: " + lowered.error().what + ".");
@@ -209,10 +199,11 @@ io::Task<void> MirrorSet::lower_and_cut() {
   }
 }
 
-void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {
+void MirrorSet::cut(Items::iterator at, const TruncationReason& reason,
+                    std::optional<OffsetRange> skipped) {
   enter(at, Phase::kCutting);
   Item& item = at->second;
-  auto go_on = [this, key = at->first, turn = item.turn](const Followed& outcome) {
+  auto go_on = [this, key = at->first, turn = item.turn, skipped](const Followed& outcome) {
     const auto found = find(key, turn);
     if (found == items_.end()) return;
     step_soon();
@@ -222,6 +213,7 @@ void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {
     if (outcome.kind == Followed::Kind::kTruncated) {
       Item& shorter = found->second;
       shorter.backoff.reset();
+      if (skipped) on_skipped(shorter, *skipped);
       shorter.missed.clear();
       shorter.checked_tail = nullptr;
       if (const auto bounds = shorter.partition->bounds(); bounds.start == bounds.end) {
@@ -236,6 +228,12 @@ void MirrorSet::cut(Items::iterator at, const TruncationReason& reason) {
   };
   item.partition->truncate({.leader_epoch = item.leader_epoch, .reason = reason}, home(),
                            scope_.guard(go_on));
+}
+
+void MirrorSet::on_agreed(Item& item) {
+  item.skips_in_a_row = 0;
+  item.groups_unread_since.reset();
+  set_problem(item, Reported::NONE, "");
 }
 
 // The failure may pass, so it becomes a problem only when it has come several times.
@@ -253,10 +251,10 @@ void MirrorSet::halt(Items::iterator at, Problem problem, const std::string& mes
 }
 
 void MirrorSet::set_problem(Item& item, Problem problem, const std::string& message) {
-  // An operator who fails over must still learn that the source lacks records, or has a gap.
-  const bool is_about_records =
-      item.problem == Reported::TRUNCATED || item.problem == Reported::GAP ||
-      item.problem == Reported::MISSED_TOMBSTONES || item.problem == Reported::RECREATED;
+  // An operator who fails over must still learn that the source lacks records.
+  const bool is_about_records = item.problem == Reported::TRUNCATED ||
+                                item.problem == Reported::MISSED_TOMBSTONES ||
+                                item.problem == Reported::RECREATED;
   if (problem == Reported::UNAVAILABLE && is_about_records) return;
   item.message = meta::reportable_text(message);
   if (std::exchange(item.problem, problem) == problem) return;

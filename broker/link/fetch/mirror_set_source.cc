@@ -6,6 +6,7 @@
 #include "broker/link/core/followed_topics.h"
 #include "broker/link/fetch/mirror_set.h"
 #include "broker/replication/replica_read.h"
+#include "common/base/mutant.h"
 #include "common/wire/msg/metadata_request.h"
 
 namespace broker {
@@ -199,7 +200,9 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
       .source_leader_epoch = base::LeaderEpoch(item.source.leader_epoch),
       .is_throttled = link_.bytes_per_second > 0,
       .needs_last_batch =
-          item.is_in(meta::MirrorState::kResyncing) && item.partition->config()->compacts,
+          item.partition->config()->compacts &&
+          (item.is_in(meta::MirrorState::kResyncing) ||
+           (item.checked_tail == nullptr && !MUTANT("link-trusts-compacted-epochs"))),
       .start_max = item.source_start.confirmed(),
       .checked_tail = item.checked_tail,
       .gap = std::exchange(item.gap, std::nullopt),

@@ -80,7 +80,6 @@ std::string LinkAdmin::attend() {
       target_.world.trace("problem", behind);
       check_cause(*topic, status);
       if (status.problem() == PartitionStatus::TRUNCATED ||
-          status.problem() == PartitionStatus::GAP ||
           status.problem() == PartitionStatus::MISSED_TOMBSTONES) {
         watch_.expect_resync(target_, topic->name);
         alter_mirrors(proto::AlterMirrorsRequest::RESYNC, {}, {topic->name});
@@ -116,8 +115,6 @@ void LinkAdmin::check_cause(const meta::Topic& topic, const PartitionStatus& sta
     has_cause = deleted_at_source_.contains(topic.mirror->source_topic_id);
   } else if (status.problem() == PartitionStatus::TRUNCATED) {
     has_cause = lineage != nullptr && lineage->tree.has_lost_batches(!link_.reverse);
-  } else if (status.problem() == PartitionStatus::GAP) {
-    has_cause = lineage != nullptr && lineage->had_gap;
   } else if (status.problem() == PartitionStatus::MISSED_TOMBSTONES) {
     has_cause = may_miss_tombstones_ && topic.name == kKeyed;
   }
@@ -141,6 +138,7 @@ std::string LinkAdmin::alter_mirrors(int action, base::Duration waited,
                                      const std::vector<std::string>& topics, bool validate_only) {
   proto::AlterMirrorsRequest request;
   request.set_validate_only(validate_only);
+  request.set_abort_transactions(true);  // A paused producer may leave one open.
   request.set_link(link_.name);
   request.set_action(static_cast<proto::AlterMirrorsRequest::Action>(action));
   request.set_waited_ms(waited / std::chrono::milliseconds(1));

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "common/client/fetcher.h"
+#include "common/client/group_offsets.h"
+#include "common/meta/tier/loss.h"
 
 namespace sim {
 namespace {
@@ -46,6 +48,13 @@ io::Task<void> consume_committed(client::Client* kafka, client::TopicPartition p
     if (!co_await fetcher.wait(std::chrono::seconds(1)) || !fetcher.read(keep)) co_return;
   }
   consumed->is_done = true;
+}
+
+io::Task<void> commit_first_offset(client::Client* kafka, std::string group,
+                                   std::shared_ptr<bool> is_done) {
+  const client::Positions first{{{kOrders, 0}, 0}};
+  const client::Committer committer{.group = std::move(group)};
+  *is_done = (co_await client::try_commit(*kafka, committer, first, kafka->deadline())).has_value();
 }
 
 // Returns the last record of each key, unless that is a tombstone, in the order of their offsets.
@@ -150,7 +159,8 @@ std::string replication_backlog(Site& site, LogWatch& watch) {
     }
     for (const auto& machine : site.cluster.brokers) {
       const auto replica = machine->broker()->node().partitions->find(topic, index);
-      if (replica && (replica->bounds().end.value() != view.end || view.visible != view.end)) {
+      if (replica && (replica->bounds().end.value() != view.end ||
+                      replica->bounds().visible.value() != view.end)) {
         return name + " is not complete on " + machine->host();
       }
     }
@@ -204,6 +214,22 @@ void check_order(Site& site, LogWatch& watch, const std::string& topic) {
                                       std::to_string(record.offset));
     }
   }
+}
+
+bool add_idle_group(Site& source) {
+  const auto is_done = std::make_shared<bool>();
+  io::spawn(commit_first_offset(&source.new_client("idle"), "idle-from-" + source.name, is_done));
+  return source.world.run_until([&] { return *is_done; }, std::chrono::seconds(1));
+}
+
+void check_skips_are_losses(Site& target, LogWatch& watch) {
+  const base::Offset end(watch.view(target, kOrders, 0).skipped_to);
+  const meta::Image& image = target.image();
+  const auto covers = [&](const meta::Loss* loss) { return loss->start < end && loss->end >= end; };
+  if (end.value() == 0 ||
+      std::ranges::any_of(meta::losses_of(image, image.topic(kOrders)->id, 0), covers))
+    return;
+  target.cluster.facts.wrong("no loss names the skip to offset " + std::to_string(end.value()));
 }
 
 }  // namespace sim

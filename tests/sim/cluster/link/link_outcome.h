@@ -29,4 +29,9 @@ void check_acknowledged(Site& site, LogWatch& watch, const LinkProducer& produce
 // The history of the topic has each producer's records once, and in their order.
 void check_order(Site& site, LogWatch& watch, const std::string& topic);
 
+// Commits the offset 0 of the first partition of kOrders for a followed group, in one attempt.
+bool add_idle_group(Site& source);
+// That group misses all that the mirror skips, so a loss must cover it.
+void check_skips_are_losses(Site& target, LogWatch& watch);
+
 }  // namespace sim

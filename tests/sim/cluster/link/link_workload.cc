@@ -52,7 +52,11 @@ class Migration {
         groups_(source, target, watch_) {}
 
   bool run() {
+    const bool has_idle_group =
+        !plan_.is_reverse && random_.chance(1, 2) &&
+        sites_.insist("no offset is committed", [this] { return add_idle_group(source_); });
     if (!create_link() || !mirror_under_faults() || !check_mirrors()) return false;
+    if (has_idle_group) check_skips_are_losses(target_, watch_);
     if (random_.chance(1, 4)) promote_too_early();
     faults_.start();
     admin_.attend_for(sites_.any_span(3000));
@@ -92,9 +96,8 @@ class Migration {
       return watch_.view(target_, kOrders, 0).is_mirror;
     });
     // Without forwarding, the producer gets errors until the topic is writable.
-    for (int count = forwards_ ? 2 : 1; count > 0; --count) {
+    for (int count = forwards_ ? 2 : 1; count > 0; --count)
       sites_.add_producer(target_, {.topics = {kOrders}, .pause_max = milliseconds(250)});
-    }
     return has_begun;
   }
 
@@ -156,10 +159,9 @@ class Migration {
     if (random_.chance(2, 3)) sites_.delete_records(source_);
     if (pauses) admin_.set_paused(false);
     if (!pauses) faults_.end_separation();
-    // The resync for that gap meets a later start, which the source then loses.
+    // The mirror may meet a later start while it skips that gap, which the source then loses.
     if (!random_.chance(1, 3)) return;
-    world_.run_for(std::chrono::seconds(3));
-    admin_.attend();
+    world_.run_for(sites_.any_span(1000));
     faults_.lose_deletion(source_, kOrders, watch_.view(source_, kOrders, 0).last_stable);
   }
 
@@ -214,9 +216,8 @@ class Migration {
     world_.run_for(seconds(1));
     const base::Instant began = world_.now();
     while (world_.now() < began + seconds(4) && !world_.failed()) {
-      if (admin_.promote(began, {kOrders}).empty()) {
+      if (admin_.promote(began, {kOrders}).empty())
         sites_.facts.wrong("a topic is promoted while producers write to its source");
-      }
       world_.run_for(milliseconds(400));
     }
     groups_.set_paused(false);
@@ -243,9 +244,8 @@ class Migration {
     });
     // Consumers move at this moment, so their offsets must be there already.
     groups_.read_again();
-    if (!is_done || !sites_.insist("offsets cannot be read", [&] { return groups_.has_read(); })) {
+    if (!is_done || !sites_.insist("offsets cannot be read", [&] { return groups_.has_read(); }))
       return false;
-    }
     const std::string difference = groups_.difference();
     if (!difference.empty()) sites_.facts.wrong("after the promotion, " + difference);
     return sites_.await("the promotion is incomplete",

@@ -187,10 +187,11 @@ void LogWatch::on_truncated(Replica& replica, std::int64_t end, bool is_leaders_
 
 void LogWatch::on_started_over(Replica& replica, std::int64_t start, bool leads_mirror) {
   facts_.world.trace(replica.name + " starts over at", static_cast<std::uint64_t>(start));
-  if (leads_mirror && start > replica.first_offset && !replica.may_give_up) {
+  if (leads_mirror && start > replica.view->lineage->start_max) {
     wrong(replica, "skips the offsets from " + std::to_string(replica.bounds.end.value()) + " to " +
-                       std::to_string(start) + " without a resync");
+                       std::to_string(start) + ", which the source has not deleted");
   }
+  if (leads_mirror && start > replica.first_offset) replica.view->skipped_to = start;
   replica.last = cut_at(leads_mirror ? replica.source->last : replica.view->last, start);
   replica.is_last_assumed = true;
 }

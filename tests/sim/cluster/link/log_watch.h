@@ -2,7 +2,7 @@
 // that appends it, and fails the run as soon as a copy breaks one of the link's rules:
 //
 // - A mirror has only batches that the source has shown to consumers, with the same bytes.
-// - It has them in the source's order. Only compaction, or a resync, may leave some out.
+// - It has them in the source's order. It leaves out only what the source has removed.
 // - Its leader gives up a batch only in a resync, and only if the source has given it up. A
 //   compacted topic is copied again as a whole.
 // - Its leader epoch is above those of its batches.
@@ -44,6 +44,7 @@ struct LeadersView {
   std::int64_t last_stable = 0;
   std::int64_t visible = 0;
   std::int64_t visible_max = 0;
+  std::int64_t skipped_to = 0;  // A mirror's leader has gone on here, behind deleted records.
   std::set<std::int64_t> high_watermarks;  // Any of its leaders has had these.
   // The source showed this batch when the last attempt to promote began.
   const KnownBatch* promised = nullptr;

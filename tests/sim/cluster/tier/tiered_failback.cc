@@ -6,6 +6,8 @@
 
 #include "broker/partition/partition.h"
 #include "common/meta/link.h"
+#include "common/wire/msg/delete_records_request.h"
+#include "common/wire/msg/delete_records_response.h"
 #include "proto/link.pb.h"
 #include "proto/link_methods.h"
 #include "tests/sim/cluster/tier/tiered_cluster.h"
@@ -45,9 +47,10 @@ class TieredFailback : private TieredCluster {
     if (!await_same_end()) return;
     settle(topic_);
     if (!await_remote(topic_)) return;
+    const std::int64_t start = random.chance(1, 3) ? miss_deleted_records() : 0;
     fail_over(*this);
     write(topic_);
-    expect(read_all(topic_) == 0, "the failback has moved the log start offset");
+    expect(read_all(topic_) == start, "the failback has moved the log start offset");
   }
 
  private:
@@ -58,6 +61,26 @@ class TieredFailback : private TieredCluster {
     call_until(site, proto::methods::kAlterMirrors, request.SerializeAsString(),
                [this](const meta::Image& image) { return !image.topic(topic_)->is_mirror(); });
     world.run_for(std::chrono::seconds(1));
+  }
+
+  // The source deletes records while the tiered mirror is down. Returns the source's new start.
+  std::int64_t miss_deleted_records() {
+    stop_all(any_broker(), true);
+    standby_.write(topic_);
+    standby_.settle(topic_);
+    const std::int64_t start = end_at(standby_).value();
+    cluster.facts.history(topic_, 0).asked_to_delete(start);
+    const wire::DeleteRecordsRequest request{.topics = {{topic_, {{0, start}}}}, .timeout_ms = 500};
+    const auto is_deleted = [](const wire::DeleteRecordsResponse& response) {
+      return response.topics.at(0).partitions.at(0).error_code == wire::ErrorCode::kNone;
+    };
+    standby_.asked = standby_.leader_of(topic_);
+    expect(standby_.admin.insist<wire::DeleteRecordsResponse>(request, 2, is_deleted),
+           "the source does not delete records");
+    standby_.write(topic_);
+    start_all();
+    if (await_same_end()) await_remote(topic_);
+    return start;
   }
 
   // The leader dies, or the bucket fails, around the time of the truncation.
