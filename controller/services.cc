@@ -8,7 +8,9 @@
 #include "common/meta/apply.h"
 #include "common/meta/features.h"
 #include "controller/cluster/health/decide_losses.h"
+#include "controller/cluster/health/link_health.h"
 #include "controller/cluster/health/metadata_usage.h"
+#include "controller/cluster/links/decide_links.h"
 #include "controller/cluster/partitions/partition_change.h"
 #include "controller/cluster/security/access_secret.h"
 #include "controller/cluster/tier/decide_alter_bucket.h"
@@ -179,6 +181,11 @@ void Controller::Core::serve_movement() {
     cluster::add_losses(decision.reply, *state_.head());
     cluster::add_metadata_usage(decision.reply, *state_.head());
     alerts_.add_to(decision.reply, *state_.head());
+    proto::DescribeLinksRequest all;
+    all.set_all_partitions(true);
+    const auto links =
+        cluster::describe_links(all, *state_.head(), link_reports_, seams_.executor.now());
+    cluster::add_link_health(decision.reply, links.reply);
     return decision;
   });
   serve_method(proto::methods::kListLosses,

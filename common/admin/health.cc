@@ -42,6 +42,10 @@ std::string kind_of(proto::FindingKind kind) {
       return "stray-replicas";
     case proto::FINDING_KIND_RECORDS_LOST:
       return "records-lost";
+    case proto::FINDING_KIND_MIRROR_STOPPED:
+      return "mirror-stopped";
+    case proto::FINDING_KIND_LINK_PAUSED:
+      return "link-paused";
     default:
       return "other";
   }
@@ -74,6 +78,8 @@ std::string command_for(const Finding& finding) {
       {"under-replicated", "partition list --under-replicated"},
       {"replica-diverged", "partition list --under-replicated"},
       {"records-lost", "loss list"},
+      {"mirror-stopped", "link list"},
+      {"link-paused", "link list"},
       {"moving", "balance status"},
       {"broker-draining", "balance status"},
       {"leader-not-preferred", "partition elect"},
@@ -97,7 +103,8 @@ Health health_of(const proto::ClusterHealthReply& reply) {
   all.MergeFrom(reply.notices());
   for (const auto& told : all) {
     const bool is_notice = std::ssize(health.findings) >= reply.findings_size() &&
-                           told.kind() != proto::FINDING_KIND_RECORDS_LOST;
+                           told.kind() != proto::FINDING_KIND_RECORDS_LOST &&
+                           told.kind() != proto::FINDING_KIND_MIRROR_STOPPED;
     Finding finding{.kind = kind_of(told.kind()),
                     .bad = !is_notice && is_bad(told.kind()),
                     .message = told.message(),
