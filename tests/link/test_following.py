@@ -73,7 +73,7 @@ def follow_changes(sites: Sites) -> None:
     commit(source, "shop", "orders", [25])
     write(source, ["orders"], 10)
     await_differences(link, {("topic", "added"), ("topic", "grown"), ("config", "orders"), ("group", "shop"),
-                             ("acl", "alice"), ("acl", "bob")})
+                             ("acl", "alice"), ("acl", "bob"), ("offsets", "orders")})
 
     link.run("resume")
     write(source, ["added", "grown"], 30)

@@ -1,4 +1,4 @@
-"""`moldau link verify` raises no false alarm while both sides change, and finds a batch that was changed on disk."""
+"""`moldau link verify` raises no false alarm, finds changed batches, and passes only for what it has compared."""
 
 import concurrent.futures
 import random
@@ -12,6 +12,8 @@ from harness.checks import check, equal
 from harness.link import TIMEOUT, Sites, batches, end_offsets, split_batches
 from harness.process import start_together
 from harness.suite import Suite
+from link.clients import write
+from link.steps import await_problems, create_topic, mirror_all, two_nodes
 
 
 def write_until(stop: threading.Event, bootstrap: str) -> None:
@@ -55,7 +57,7 @@ def verify_a_busy_source(sites: Sites, source_cleans: bool) -> None:
             link.run("pause")  # The source now cleans because of records that the mirror lacks.
             paused_at = end_offsets(source.bootstrap, "compacted")[0]
             link.until("more writes", lambda: end_offsets(source.bootstrap, "compacted")[0] > paused_at + 300)
-            link.run("verify")
+            equal({each["kind"] for each in link.json("verify", code=1)["differences"]}, {"offsets"}, "the kinds")
         finally:
             stop.set()
         writer.result()
@@ -86,7 +88,42 @@ def find_changed_batches(sites: Sites) -> None:
     check("matches the patterns" in link.run("verify", "--topics", "lrage", code=1), "a misspelt topic is refused")
 
 
+def verify_mirrors_that_stand(sites: Sites) -> None:
+    """One mirror stops at a damaged first batch, and then the link is paused."""
+    source, target = two_nodes(sites)
+    a, here = source.bootstrap, sites.commands(target.bootstrap)
+    for topic in ("damaged", "good"):
+        create_topic(sites, a, topic, 1)
+    write(a, ["damaged", "good"], 70)
+    with (Path(source.partition_folder("damaged", 0)) / f"{0:020}.log").open("r+b") as segment:
+        segment.seek(65)
+        segment.write(b"????")
+    link = mirror_all(sites, a, target.bootstrap)
+    await_problems(link, {"damaged-0": "invalid-batch"})
+    link.await_same_logs(a, ["good"])
+    health = here.run("cluster", "health", "--json", code=1)
+    check("mirror-stopped" in health and "damaged-0" in health, health)
+    check("not compared: 60 offsets" in link.run("verify", "--topics", "good", "--last", "10"), "the summary of --last")
+    if sites.long:  # A link that is not paused gets 12 s to catch up.
+        said = link.run("verify", code=1)
+        check("0 to 69 were not compared" in said and "invalid-batch" in said, said)
+
+    link.run("pause")
+    target.restart()
+    write(a, ["good"], 5)
+    result = link.json("verify", code=1)
+    equal([result[key] for key in ("equal", "offsets", "uncompared_offsets")], [False, 70, 75], f"the sums in {result}")
+    here.run("topic", "delete", "damaged", "--yes")
+    check("link-paused" in here.run("cluster", "health", "--json"), "the health does not name the pause")
+    source.stop()
+    link.run("resume")
+    link.until("an unreachable source", lambda: "mirror-stopped" in here.run("cluster", "health", "--json", code=1))
+    if sites.long:
+        check("cannot be verified" in link.run("verify", code=1), "the unreachable source is not named")
+
+
 def run_verify(suite: Suite, sites: Sites) -> None:
+    sites.run(suite, "verify: stopped and paused mirrors do not pass", verify_mirrors_that_stand)
     sites.run(suite, "verify: the source cleans first", lambda _: verify_a_busy_source(sites, True), long=True)
     sites.run(suite, "verify: the mirror cleans first", lambda _: verify_a_busy_source(sites, False), long=True)
     sites.run(suite, "verify: changed batches are found", find_changed_batches, long=True)

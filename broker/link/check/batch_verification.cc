@@ -8,6 +8,7 @@
 
 #include "broker/link/check/verification.h"
 #include "broker/link/core/limits.h"
+#include "broker/link/core/verified_range.h"
 #include "common/admin/requests.h"
 #include "common/wire/msg/fetch_request.h"
 #include "common/wire/msg/fetch_response.h"
@@ -17,6 +18,10 @@ namespace {
 
 using client::Try;
 using std::chrono::milliseconds;
+
+constexpr const char* kUndecidedRecords =
+    "The two sides are compacted so differently that some records could not be checked. Repeat the "
+    "verification once both have been compacted, or check less with --topics or --last.";
 
 // One side's answer for a partition.
 struct VerifyAnswer {
@@ -53,10 +58,10 @@ struct VerifyRound {
   bool was_throttled = false;
 
   void compare() {
-    ComparisonBudget budget{.decompressed_bytes = kVerifyDecompressedBytesMax};
+    ComparisonBudget budget{.decompressed_bytes = kVerifyDecompressedBytesMax,
+                            .unexplained_count = unexplained_room};
     for (Item& item : items) {
       if (item.source.error || item.mirror.error) continue;
-      budget.unexplained_count = unexplained_room / items.size();
       item.step = compare_logs(item.log, item.source.batches, item.mirror.batches, budget);
     }
   }
@@ -187,24 +192,21 @@ class BatchVerifier {
       slot.error = bounds.error();
       return;
     }
-    LogComparison& log = slot.state.log;
-    const std::int64_t end = std::min(bounds->source_end, bounds->copied_end());
-    if (!std::exchange(slot.state.has_range, true)) {
-      log = {.next = all_.last_records > 0 ? std::max<std::int64_t>(0, end - all_.last_records) : 0,
-             .end = end,
-             .is_compacted = compacted_.contains(slot.topic)};
-    }
-    log.has_source_moved_on = bounds->promoted_at && bounds->source_end > *bounds->promoted_at;
-    log.has_mirror_moved_on = bounds->promoted_at && bounds->mirror_end > *bounds->promoted_at;
+    const LogComparison& log = slot.state.log;
     const std::int64_t before = log.next;
-    log.narrow(std::max(bounds->source_start, bounds->mirror_start), end);
+    const RangeOptions options{all_.last_records, compacted_.contains(slot.topic),
+                               call_.link.paused};
+    const auto change = update_range(slot.state, *bounds, options, all_.cursor.recheck.waited_ms);
+    all_.uncompared_offset_count += change.uncompared_count;
+    if (!change.difference.empty())
+      all_.differences.push_back({"offsets", slot.name(), change.difference});
     slot.has_advanced = log.is_done() || log.next > before;
   }
 
   // Takes partitions from the front until the round has its bytes.
   std::shared_ptr<VerifyRound> plan_round() {
     const auto is_ready = [](const VerifySlot& slot) {
-      return slot.leaders && !slot.error && !slot.state.log.is_done();
+      return slot.leaders && !slot.error && slot.state.has_range && !slot.state.log.is_done();
     };
     const auto ready = std::max<std::int32_t>(
         1, static_cast<std::int32_t>(std::ranges::count_if(slots_, is_ready)));
@@ -255,6 +257,9 @@ class BatchVerifier {
       slot.state.log = std::move(item.log);
       all_.batch_count += item.step.batch_count;
       all_.byte_count += item.step.byte_count;
+      all_.offset_count += item.step.offset_count;
+      all_.undecided_count += item.step.undecided_count;
+      if (item.step.has_reached_limit) item.step.differences.emplace_back(kUndecidedRecords);
       for (std::string& message : item.step.differences)
         all_.differences.push_back({"batch", slot.name(), std::move(message)});
     }
@@ -336,14 +341,17 @@ class BatchVerifier {
     std::erase_if(slots_, [&](VerifySlot& slot) {
       const bool has_advanced = std::exchange(slot.has_advanced, false);
       const auto error = std::exchange(slot.error, std::nullopt);
-      if (!error) {
+      if (!error && slot.state.has_range) {
         all_.partition_count += slot.state.log.is_done() ? 1 : 0;
         return slot.state.log.is_done();
       }
       slot.leaders.reset();
       slot.state.failing_ms = has_advanced ? 0 : slot.state.failing_ms + elapsed.count();
+      if (!error) return false;  // The mirror is given time to catch up.
       if (slot.is_gone) return slot.state.failing_ms >= kVerifyShortGracePeriod.count();
       if (!is_denied(*error) && slot.state.failing_ms < kVerifyGracePeriod.count()) return false;
+      if (const LogComparison& log = slot.state.log; log.stage == LogComparison::Stage::kComparing)
+        all_.uncompared_offset_count += slot.state.has_range ? log.end - log.next : 0;
       all_.differences.push_back(
           unreadable_item("batch", slot.name(), cause_of(*error), true).difference);
       return true;

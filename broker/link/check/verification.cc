@@ -6,6 +6,7 @@
 
 #include "broker/link/core/limits.h"
 #include "broker/link/core/link_preview.h"
+#include "broker/link/sync/acl_names.h"
 #include "common/meta/link_pattern.h"
 #include "proto/link_check.pb.h"
 
@@ -112,6 +113,7 @@ io::Task<Try<void>> look_at_topics(const Verification& all, VerifyLook& look) {
     for (std::int32_t index = 0; auto paired = pair_partition(topic, *source, index); ++index)
       partitions.push_back(std::move(*paired));
   }
+  look.partition_count = partitions.size();
   co_await look_at_bounds(call, std::move(partitions), look);
   co_await look_at_configs(call, std::move(followed), look);
   co_return Try<void>();
@@ -168,13 +170,13 @@ io::Task<Try<void>> look_at_acls(const Verification& all, VerifyLook& look) {
   auto mirrors = co_await read_mirrors_to_verify(call);
   if (!mirrors) co_return std::unexpected(mirrors.error());
   SourceAcls source{.acls = std::move(**acls)};
-  if (acls_need_groups(call.link)) {
-    const auto listed = co_await admin::list_groups(call.source());
-    if (!listed || !listed->errors.empty()) {
-      look.add_unreadable("acl", "*", listed ? listed->errors.front() : listed.error());
+  if (call.node.config.security->has_authorizer) {
+    const auto read =
+        co_await read_acl_names(call.source(), call.local(), call.link, call.node.image(), &source);
+    if (!read) {
+      look.add_unreadable("acl", "*", read.error());
       co_return Try<void>();
     }
-    for (const admin::ListedGroup& group : listed->groups) source.groups.push_back(group.name);
   }
   const auto work = std::make_shared<AclComparison>(call.link, all.patterns, call.node.image(),
                                                     call.node.config.security, std::move(*listing),
@@ -212,6 +214,7 @@ io::Task<Try<void>> verify_page(Verification& all) {
   (is_topics   ? all.topic_count
    : is_groups ? all.group_count
                : all.acl_count) += static_cast<std::int32_t>(look.item_count);
+  all.found_partition_count += static_cast<std::int32_t>(look.partition_count);
   if (look.next_page) {
     cursor = {.phase = cursor.phase, .name = std::move(*look.next_page)};
   } else {
@@ -235,6 +238,10 @@ std::string verification_reply(const Verification& all) {
   reply.set_partitions(all.partition_count);
   reply.set_batches(all.batch_count);
   reply.set_bytes(all.byte_count);
+  reply.set_offsets(all.offset_count);
+  reply.set_uncompared_offsets(all.uncompared_offset_count);
+  reply.set_undecided_records(all.undecided_count);
+  reply.set_partitions_found(all.found_partition_count);
   reply.set_groups(all.group_count);
   reply.set_acls(all.acl_count);
   reply.set_partitions_left(count_partitions_left(all));

@@ -32,6 +32,10 @@ struct Verification {
   std::int32_t partition_count = 0;
   std::int64_t batch_count = 0;
   std::int64_t byte_count = 0;
+  std::int64_t offset_count = 0;
+  std::int64_t uncompared_offset_count = 0;
+  std::int64_t undecided_count = 0;
+  std::int32_t found_partition_count = 0;
   std::int32_t group_count = 0;
   std::int32_t acl_count = 0;
 
@@ -45,6 +49,7 @@ struct VerifyLook {
   Suspicions found;
   std::vector<std::string> uncompared_topics;
   std::size_t item_count = 0;
+  std::size_t partition_count = 0;
   std::optional<std::string> next_page;
 
   void add_unreadable(std::string kind, std::string name, const client::Error& error);

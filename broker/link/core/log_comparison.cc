@@ -100,6 +100,7 @@ class LogComparer {
       on_batches(at_source, at_mirror);
     }
     report_lone_batches();
+    if (state_.stage == Stage::kComparing) step.offset_count = horizon - from_;
     state_.next = horizon;
     state_.has_begun = true;
   }
@@ -111,6 +112,13 @@ class LogComparer {
     step.differences.emplace_back(
         "The partition has so many differences that the rest of it was not compared.");
     state_.stage = Stage::kDone;
+  }
+
+  // Records that are not read may hold the explanation of any other.
+  void forget_unexplained() {
+    if (!state_.unexplained.empty()) give_up(std::ssize(state_.unexplained), true);
+    state_.unexplained.clear();
+    in_transactions_.clear();
   }
 
   ComparisonStep step;
@@ -196,6 +204,8 @@ class LogComparer {
   // ---- topics that are not compacted
 
   void on_lone_batch(const BatchView& batch, bool is_at_source) {
+    // The mirror writes the markers that its source has lost in a gap (source_gap.h).
+    if (!is_at_source && batch.is_control() && batch.crc_ok()) return;
     auto& run = is_at_source ? only_at_source_ : only_at_mirror_;
     run = {run ? run->first : batch.base_offset().value(), batch.next_offset().value()};
   }
@@ -215,8 +225,10 @@ class LogComparer {
   void on_lone_record(const ComparedRecords& holder, bool is_at_source) {
     const record::RecordView& record = holder.record();
     if (holder.batch().is_control() || !record.key || !record.value) return;
-    if (holder.offset() < from_ || budget_.unexplained_count == 0) return;
-    if (is_at_source ? state_.has_mirror_moved_on : state_.has_source_moved_on) return;
+    if (holder.offset() < from_) return;
+    const bool has_moved_on =
+        is_at_source ? state_.has_mirror_moved_on : state_.has_source_moved_on;
+    if (has_moved_on || budget_.unexplained_count == 0) return give_up(1, !has_moved_on);
     const std::uint64_t key = verification_hash(*record.key);
     const std::int64_t producer_id =
         holder.batch().is_transactional() ? holder.batch().producer_id().value() : -1;
@@ -260,10 +272,9 @@ class LogComparer {
     }
   }
 
-  // A batch that cannot be read may hold the explanation of any record.
-  void forget_unexplained() {
-    state_.unexplained.clear();
-    in_transactions_.clear();
+  void give_up(std::int64_t count, bool is_at_limit) {
+    step.undecided_count += count;
+    step.has_reached_limit = step.has_reached_limit || is_at_limit;
   }
 
   void confirm(const MaybeBatch& batch, bool is_source) {
@@ -348,7 +359,7 @@ ComparisonStep compare_logs(LogComparison& state, const FetchedBatches& source,
                state.needs(false) ? mirror.bytes : base::BytesView(), horizon);
   // A side that is far ahead would take long to read, so the question then stays undecided.
   if (state.is_looking_ahead() && ++state.steps_ahead > kVerifyStepsAheadMax)
-    state.unexplained.clear();
+    comparer.forget_unexplained();
   if (stage == Stage::kAheadAtSource && state.next >= source.high_watermark) {
     state.stage = Stage::kAheadAtMirror;
     state.next = state.end;

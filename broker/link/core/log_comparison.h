@@ -77,6 +77,10 @@ struct ComparisonStep {
   std::vector<std::string> differences;  // They are sentences.
   std::int64_t batch_count = 0;
   std::int64_t byte_count = 0;
+  std::int64_t offset_count = 0;
+  // Only one side has so many records, and the comparison gives up finding out why.
+  std::int64_t undecided_count = 0;
+  bool has_reached_limit = false;  // That is not only because a side has moved on.
 };
 
 // How the differences refer to the sides. `moldau cluster verify` compares two brokers.

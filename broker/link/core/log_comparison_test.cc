@@ -129,6 +129,21 @@ std::vector<std::string> model_differences(
   return differences;
 }
 
+// Goal: records that the comparison has no room to remember do not pass unnoticed.
+TEST(LogComparison, CountsWhatItLeavesUndecided) {
+  const ModelLog log = model_log({"abc", "a"});
+  const base::Bytes theirs = model_fetch(log, 3, 9);
+  const base::Bytes ours = model_fetch(log, 0, 9);
+  for (const bool has_moved_on : {false, true}) {
+    LogComparison state{.end = 4, .is_compacted = true, .has_source_moved_on = has_moved_on};
+    ComparisonBudget budget{.decompressed_bytes = 1 << 20, .unexplained_count = 1};
+    const ComparisonStep step = compare_logs(state, {theirs, 4}, {ours, 4}, budget);
+    EXPECT_EQ(step.offset_count, 4);
+    EXPECT_EQ(step.undecided_count, has_moved_on ? 3 : 2);
+    EXPECT_EQ(step.has_reached_limit, !has_moved_on);
+  }
+}
+
 // Goal: each kind of change to one side is named once, wherever the fetches end.
 TEST(LogComparison, NamesChangedMissingAndExtraBatches) {
   struct Case {
@@ -149,6 +164,9 @@ TEST(LogComparison, NamesChangedMissingAndExtraBatches) {
        "offsets 2 to 3 that are missing here"},
       {false, [](auto& s, auto&) { s.erase(s.begin() + 2); },
        "offset 4 that the source does not have"},
+      {false, [](auto& s, auto& m) { s.erase(s.begin() + 2), m[2].marker = false; }, ""},
+      {false, [](auto& s, auto& m) { m.erase(m.begin() + 2), s[2].marker = false; },
+       "offset 4 that are missing here"},
       {false, [](auto&, auto& m) { m[1].records.pop_back(), --m[1].end; },
        "ends at offset 3 at the source and 2 here"},
       {true, [](auto&, auto& m) { m[0].records.erase(m[0].records.begin()); }, ""},

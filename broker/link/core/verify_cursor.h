@@ -17,9 +17,10 @@ namespace broker {
 struct VerifiedPartition {
   base::Uuid topic_id;  // This is the mirror's.
   std::int32_t index = 0;
-  bool has_range = false;         // `log` has got its offsets.
+  // `log` has got its offsets. Until then, its `end` is what the mirror is given time to reach.
+  bool has_range = false;
   std::int32_t wanted_bytes = 0;  // Smaller fetches have brought no whole batch.
-  std::int64_t failing_ms = 0;    // It has not been readable for so long.
+  std::int64_t failing_ms = 0;    // It has been unreadable or behind for so long.
   LogComparison log;
   friend bool operator==(const VerifiedPartition&, const VerifiedPartition&) = default;
 };
@@ -34,7 +35,9 @@ struct VerifyCursor {
   std::int32_t partition = 0;
   std::vector<VerifiedPartition> partitions;  // These are in progress.
 
-  Recheck recheck;  // The other phases use it for the items from `name` on.
+  // The other phases use it for the items from `name` on. In the phase kBatches, `waited_ms` says
+  // how long a lagging partition was awaited in vain.
+  Recheck recheck;
   friend bool operator==(const VerifyCursor&, const VerifyCursor&) = default;
 
   void begin_next_phase();

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "cli/text/shared.h"
 #include "common/admin/link_json.h"
 #include "common/cli/table.h"
+#include "common/meta/link_pattern.h"
 
 namespace cli {
 namespace {
@@ -86,78 +88,141 @@ void show_link_status(const LinkStatusOptions& options, Context& context) {
   if (failure) throw Failure(fmt::format("link {} {}", options.name, escape_control(*failure)));
 }
 
-// The sums over all calls of Node/VerifyLink.
-struct VerifiedCounts {
+// The results of all calls of Node/VerifyLink.
+struct Verified {
+  Context& context;
   std::int64_t topics = 0;
   std::int64_t partitions = 0;
+  std::int64_t partitions_found = 0;
   std::int64_t batches = 0;
   std::int64_t bytes = 0;
+  std::int64_t offsets = 0;
   std::int64_t groups = 0;
   std::int64_t acls = 0;
+  std::int64_t uncompared_offsets = 0;
+  std::int64_t undecided_records = 0;
+  std::vector<std::string> uncompared_topics;
+  Json differences = Json::array();
+  std::set<std::string> lines;
 
   void add(const proto::VerifyLinkReply& reply) {
     topics += reply.topics();
     partitions += reply.partitions();
+    partitions_found += reply.partitions_found();
     batches += reply.batches();
     bytes += reply.bytes();
+    offsets += reply.offsets();
     groups += reply.groups();
     acls += reply.acls();
+    uncompared_offsets += reply.uncompared_offsets();
+    undecided_records += reply.undecided_records();
+    for (const std::string& topic : reply.uncompared_topics()) uncompared_topics.push_back(topic);
+    for (const auto& each : reply.differences()) differs(each.kind(), each.name(), each.message());
+  }
+
+  // A comparison can take hours, so each difference is printed as soon as it is found.
+  void differs(const std::string& kind, const std::string& name, const std::string& message) {
+    const std::string line = fmt::format("{} {}: {}", kind, name, message);
+    if (!lines.insert(line).second) return;
+    differences.push_back({{"kind", kind}, {"name", name}, {"message", message}});
+    if (!context.json()) print_preface(context, escape_control(line) + "\n");
+  }
+
+  std::int64_t uncompared_partitions() const {
+    return partitions_found > partitions ? partitions_found - partitions : 0;
+  }
+
+  Json json(const std::string& link) const {
+    return {{"name", link},
+            {"equal", differences.empty()},
+            {"topics", topics},
+            {"partitions", partitions},
+            {"batches", batches},
+            {"bytes", bytes},
+            {"offsets", offsets},
+            {"groups", groups},
+            {"acls", acls},
+            {"differences", differences},
+            {"uncompared_topics", uncompared_topics},
+            {"uncompared_partitions", uncompared_partitions()},
+            {"uncompared_offsets", uncompared_offsets},
+            {"undecided_records", undecided_records}};
+  }
+
+  std::string text() const {
+    std::vector<std::string> left_out;
+    for (const auto& [count, what] : {std::pair(std::ssize(uncompared_topics), "topic"),
+                                      {uncompared_partitions(), "partition"},
+                                      {uncompared_offsets, "offset"},
+                                      {undecided_records, "compacted record"}}) {
+      if (count > 0) left_out.push_back(counted(count, what));
+    }
+    return fmt::format(
+        "found {} in {}, {}, {} {} ({}), {} and {}{}\n",
+        differences.empty() ? "no differences" : counted(std::ssize(differences), "difference"),
+        counted(topics, "topic"), counted(partitions, "partition"), human_count(batches),
+        batches == 1 ? "batch" : "batches", human_bytes(bytes), counted(groups, "group"),
+        counted(acls, "ACL"), left_out.empty() ? "" : "; not compared: " + joined(left_out));
   }
 };
 
-// A comparison can take hours, so each difference is printed as soon as it is found.
+// Only the controller knows why a partition has stopped, and the comparison does not need it.
+void add_stopped_partitions(LinkCalls& calls, const proto::VerifyLinkRequest& request,
+                            Verified& verified) {
+  admin::LinkDescription link;
+  try {
+    link = calls.describe();
+  } catch (const Failure& failure) {
+    verified.context.remark("warning: the link's problems are not known: " + failure.message());
+  }
+  for (const admin::MirrorTopic& topic : link.topics()) {
+    const bool is_selected =
+        request.topics().empty() || meta::matches_any(request.topics(), topic.name());
+    if (admin::is_promoted(topic) || !is_selected) continue;
+    for (const admin::MirrorPartition& each : topic.partitions()) {
+      if (!admin::has_lasting_problem(each)) continue;
+      verified.differs("offsets", fmt::format("{}-{}", topic.name(), each.partition()),
+                       fmt::format("The mirror has the problem \"{}\". {}",
+                                   admin::name_of(each.problem()), each.message()));
+    }
+  }
+}
+
 void verify_link(const LinkVerifyOptions& options, Context& context) {
   proto::VerifyLinkRequest request;
   for (const std::string& pattern : selected_patterns(options.topics)) request.add_topics(pattern);
   request.set_last_records(options.last);
   LinkCalls calls(context, options.name);
   LinkWaiter progress(context, "");
-  VerifiedCounts counts;
-  Json differences = Json::array();
-  std::vector<std::string> uncompared;
+  Verified verified{context};
   do {
     const proto::VerifyLinkReply reply = calls.verify(request);
     request.set_cursor(reply.cursor());
-    counts.add(reply);
-    for (const std::string& topic : reply.uncompared_topics()) uncompared.push_back(topic);
     progress.clear();
-    for (const auto& each : reply.differences()) {
-      differences.push_back(
-          {{"kind", each.kind()}, {"name", each.name()}, {"message", each.message()}});
-      if (context.json()) continue;
-      const std::string line = fmt::format("{} {}: {}", each.kind(), each.name(), each.message());
-      print_preface(context, escape_control(line) + "\n");
-    }
-    progress.show(fmt::format("verifying: {} compared, {} left", human_bytes(counts.bytes),
+    verified.add(reply);
+    progress.show(fmt::format("verifying: {} compared, {} left", human_bytes(verified.bytes),
                               counted(reply.partitions_left(), "partition")));
   } while (!request.cursor().empty());
   progress.clear();
-  if (!uncompared.empty()) {
+  add_stopped_partitions(calls, request, verified);
+  if (verified.differences.empty() && verified.uncompared_partitions() > 0) {
+    verified.differs(
+        "batch", "*",
+        fmt::format("The records of {} were not compared, because one side did not have the "
+                    "partition in time. Repeat the verification.",
+                    counted(verified.uncompared_partitions(), "partition")));
+  }
+  if (!verified.uncompared_topics.empty()) {
     context.remark(fmt::format(
         "warning: the comparison leaves out {}, which the link promoted and this cluster has "
         "deleted. The source may have records that were never copied. If you do not need them, run "
         "{}",
-        quoted_names(uncompared), calls.command("update", " --exclude-topics PATTERNS")));
+        quoted_names(verified.uncompared_topics),
+        calls.command("update", " --exclude-topics PATTERNS")));
   }
-  context.end_with(static_cast<int>(differences.empty() ? Exit::kOk : Exit::kFailure));
-  if (context.json()) {
-    return context.print_json({{"name", options.name},
-                               {"equal", differences.empty()},
-                               {"topics", counts.topics},
-                               {"partitions", counts.partitions},
-                               {"batches", counts.batches},
-                               {"bytes", counts.bytes},
-                               {"groups", counts.groups},
-                               {"acls", counts.acls},
-                               {"differences", std::move(differences)},
-                               {"uncompared_topics", uncompared}});
-  }
-  context.print(fmt::format(
-      "found {} in {}, {}, {} {} ({}), {} and {}\n",
-      differences.empty() ? "no differences" : counted(std::ssize(differences), "difference"),
-      counted(counts.topics, "topic"), counted(counts.partitions, "partition"),
-      human_count(counts.batches), counts.batches == 1 ? "batch" : "batches",
-      human_bytes(counts.bytes), counted(counts.groups, "group"), counted(counts.acls, "ACL")));
+  context.end_with(static_cast<int>(verified.differences.empty() ? Exit::kOk : Exit::kFailure));
+  if (context.json()) return context.print_json(verified.json(options.name));
+  context.print(verified.text());
 }
 
 }  // namespace
@@ -192,7 +257,7 @@ void add_link_status_commands(CLI::App& link, Context& context) {
       ->check(CLI::Range(std::int64_t{1}, INT64_MAX));
   command->footer(
       "Without --last, it reads all records from the source once more. The exit status is 1 if\n"
-      "something differs.\n"
+      "something differs, or cannot be compared because a mirror has stopped or is behind.\n"
       "Example: moldau link verify old --topics 'orders*' --last 100000");
 }
 
