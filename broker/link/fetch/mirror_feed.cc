@@ -83,7 +83,10 @@ std::expected<base::Bytes, FeedStop> MirrorFeed::pass_gap(const LeaderAnswer& an
 Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   using Kind = FeedStop::Kind;
   if (is_stopped_) return {.kind = Followed::Kind::kStale};
-  if (answer.out_of_range) return stop_for({.kind = Kind::kOutOfRange});
+  // Moldau passes records that it has given up at the start of its log without an error.
+  const bool is_below_start = !answer.diverging && answer.log_start > answer.fetch_offset &&
+                              !MUTANT("link-passes-a-leading-gap");
+  if (answer.out_of_range || is_below_start) return stop_for({.kind = Kind::kOutOfRange});
   if (answer.diverging) return stop_for({.kind = Kind::kDiverged, .diverging = *answer.diverging});
   // No checksum covers a batch's base offset and epoch. Kafka reads its high watermark before the
   // batches, so later ones are left for the next fetch, and are wrong only if they come again.

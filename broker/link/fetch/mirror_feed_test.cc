@@ -130,6 +130,16 @@ TEST_F(FeedFromSource, StopsWithoutAppendingAtAnythingUnusual) {
   EXPECT_EQ(end(), base::Offset(0));
 }
 
+// Goal: the owner learns of skipped offsets even if the source answers without an error.
+TEST_F(FeedFromSource, StopsBelowTheSourcesStart) {
+  for (const base::Bytes& records : {base::Bytes(), batch(3, 5)}) {
+    assign();
+    answer({.log_start_offset = 3}, records);
+  }
+  EXPECT_EQ(stops, Stops(2, FeedStop::Kind::kOutOfRange));
+  EXPECT_EQ(end(), base::Offset(0));
+}
+
 // Goal: a source that starts at the mirror's end continues its log only in the same epoch.
 TEST_F(FeedFromSource, StopsIfTheSourceHasDeletedWhatCouldDiverge) {
   for (const auto& [offset, epoch] : {std::pair(0, 4), {1, 4}, {2, 5}}) {
