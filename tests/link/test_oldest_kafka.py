@@ -83,8 +83,9 @@ def migrate(sites: Sites) -> None:
     moved = Writer("moved", target, ["orders"]).start()
     moved.await_more()
     written = direct.stop() + transactor.stop()
+    await_caught_up(link)  # This source cannot list its transactions, so an open one holds the offsets back.
     transactor.begin()
-    link.run("promote", "--yes")
+    link.run("promote", "--yes", "--abort-transactions")
     moved.await_more()
     written += moved.stop() + write(target, ["payments"], 20, "after")
     check_in_order(moved)
