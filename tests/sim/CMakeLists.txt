@@ -3,7 +3,7 @@ moldau_library(sim_world SOURCES sim_executor.cc sim_net.cc sim_object_store.cc 
 moldau_library(sim_workloads SOURCES workload/metadata.cc workload/raft.cc workload/raft_member.cc
   DEPS sim_world sim_disk controller broker_membership)
 moldau_program(sim SOURCES main.cc
-  DEPS sim_workloads sim_groups sim_node sim_cluster sim_link sim_restore sim_registry sim_share sim_tier
+  DEPS sim_workloads sim_groups sim_node sim_cluster sim_link sim_restore sim_registry sim_share sim_tier sim_product
   FIRST sim_world sim_disk ${moldau_data_path})
 # An eighth faster than with the C library's: a seed is many short lives of small objects.
 target_link_libraries(sim PRIVATE host_allocator)

@@ -17,7 +17,7 @@ moldau_library(sim_cluster
 moldau_library(sim_registry SOURCES workloads/registry_workload.cc DEPS sim_cluster gateway_schema_store)
 moldau_library(sim_link
   SOURCES link/batch_tree.cc link/link_admin.cc link/link_faults.cc link/link_groups.cc link/truncated_group.cc
-    link/link_outcome.cc
+    link/link_commands.cc link/link_outcome.cc
     link/link_producer.cc link/link_workload.cc link/log_watch.cc link/site.cc link/two_sites.cc
   DEPS sim_cluster)
 moldau_library(sim_share
@@ -25,6 +25,11 @@ moldau_library(sim_share
   DEPS sim_cluster)
 moldau_library(sim_restore SOURCES owners/owners_workload.cc owners/tenant.cc
   restore/generation.cc restore/partial_copy.cc restore/restore_workload.cc undo/undo_workload.cc DEPS sim_link)
+moldau_library(sim_product
+  SOURCES product/applications.cc product/audit.cc product/deployment.cc product/features.cc product/ledger.cc
+    product/ledger_producer.cc product/link_procedures.cc product/procedures.cc product/product_workload.cc
+    product/workers.cc
+  DEPS sim_restore admin client_share)
 moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share host_allocator
   FIRST sim_world sim_disk ${moldau_data_path} sim_cluster)
 moldau_library(sim_tier
@@ -39,5 +44,5 @@ moldau_mutants(sim_cluster_mutants SOURCES cluster_mutants.cc
   MUTABLE broker_api broker_access broker_coordination broker_replication broker_hosting broker_partition broker_log broker_replica
     broker_share broker_share_core broker_backup broker_tier_core
     broker_membership broker_group broker_txn broker_link control meta cluster controller_node place raft gateway_schema_store
-    broker_tier broker_tier_cleanup broker_tier_read
-  DEPS sim_tier sim_restore sim_link sim_registry sim_share sim_cluster)
+    broker_tier broker_tier_cleanup broker_tier_read broker_fetch admin
+  DEPS sim_product sim_tier sim_restore sim_link sim_registry sim_share sim_cluster)

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "common/client/batch_walk.h"
 #include "common/record/batch_view.h"
 #include "common/record/record_view.h"
 
@@ -73,6 +74,12 @@ KeyValues committed_values(broker::Partition& replica, base::Offset end) {
     const auto aborted = log.aborted_transactions(log.start_offset(), log.end_offset()).value();
     const std::string bytes = batches_from(log, base::Offset(0));
     KeyValues values;
+    const auto apply = [&values](const client::FetchedRecord& record) {
+      const std::string key(record.key.value());
+      values.erase(key);
+      if (record.value) values.emplace(key, *record.value);
+      return true;
+    };
     record::BatchReader batches(base::as_bytes(bytes));
     for (auto batch = batches.next(); batch && batch->base_offset() < end; batch = batches.next()) {
       const auto covers = [&](const broker::AbortedTxn& txn) {
@@ -80,12 +87,7 @@ KeyValues committed_values(broker::Partition& replica, base::Offset end) {
                txn.first_offset <= batch->last_offset() && batch->base_offset() <= txn.last_offset;
       };
       if (batch->is_control() || std::ranges::any_of(aborted, covers)) continue;
-      record::RecordReader records(batch->records(), batch->count());
-      for (record::RecordView record; records.next(record);) {
-        const std::string key(base::as_text(record.key.value()));
-        values.erase(key);
-        if (record.value) values.emplace(key, base::as_text(*record.value));
-      }
+      CHECK(client::walk_batches(batch->bytes(), 0, {}, {}, apply).has_value());
     }
     return values;
   });

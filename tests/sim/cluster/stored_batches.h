@@ -30,7 +30,7 @@ bool is_intact(SimDisk& disk, const std::string& partition);
 std::string batches_from(broker::Log& log, base::Offset from);
 
 // Returns the value of each key for a consumer that reads the replica up to `end` with
-// read_committed. The batches must not be compressed.
+// read_committed.
 using KeyValues = std::map<std::string, std::string>;
 KeyValues committed_values(broker::Partition& replica, base::Offset end);
 

@@ -13,37 +13,8 @@ namespace sim {
 using PartitionStatus = proto::MirrorPartitionStatus;
 
 LinkAdmin::LinkAdmin(Site& source, Site& target, LogWatch& watch, meta::Link link)
-    : source_(source), target_(target), watch_(watch), link_(std::move(link)) {
-  for (const std::string& host : source_.cluster.broker_hosts()) {
-    link_.source.push_back(host + ":" + std::to_string(kNodePort));
-  }
-}
-
-void LinkAdmin::alter_link(int action) {
-  proto::AlterLinkRequest request;
-  request.set_action(static_cast<proto::AlterLinkRequest::Action>(action));
-  *request.mutable_link() = meta::record_of(link_);
-  const auto reply = target_.call<proto::AlterLinkReply>(proto::methods::kAlterLink, request);
-  target_.world.trace("alter link " + link_.name, reply ? reply->error().message() : "no answer");
-}
-
-bool LinkAdmin::create() {
-  alter_link(proto::AlterLinkRequest::CREATE);
-  return target_.image().link(link_.name) != nullptr;
-}
-
-bool LinkAdmin::set_paused(bool is_paused) {
-  link_.paused = is_paused;
-  // As with the command line, the update then does not turn `reverse` on again.
-  link_.source_cluster_id = target_.image().link(link_.name)->source_cluster_id;
-  const auto is_done = [this] { return target_.image().link(link_.name)->paused == link_.paused; };
-  if (!is_done()) alter_link(proto::AlterLinkRequest::UPDATE);
-  return is_done();
-}
-
-bool LinkAdmin::remove() {
-  alter_link(proto::AlterLinkRequest::DELETE);
-  return target_.image().link(link_.name) == nullptr;
+    : LinkCommands(source, target, std::move(link)), source_(source), watch_(watch) {
+  aborts_transactions = true;  // A paused producer may leave one open.
 }
 
 void LinkAdmin::attend_for(base::Duration span) {
@@ -57,12 +28,9 @@ void LinkAdmin::attend_for(base::Duration span) {
 std::string LinkAdmin::attend() {
   check_no_mirror_vanished();
   if (!set_paused(link_.paused)) return "the link's settings are not changed yet";
-  proto::DescribeLinksRequest request;
-  request.set_name(link_.name);
-  const auto reply =
-      target_.call<proto::DescribeLinksReply>(proto::methods::kDescribeLinks, request);
-  if (!reply || reply->links_size() != 1) return "the status is not available";
-  const auto& link = reply->links(0);
+  const auto reply = describe();
+  if (!reply) return "the status is not available";
+  const auto& link = *reply;
   std::string behind = link.has_sync() ? link.sync().error() : "the coordinator has not reported";
   if (link.errors_size() > 0) behind = link.errors(0).error();
   for (const auto& described : link.topics()) {
@@ -82,7 +50,7 @@ std::string LinkAdmin::attend() {
       if (status.problem() == PartitionStatus::TRUNCATED ||
           status.problem() == PartitionStatus::MISSED_TOMBSTONES) {
         watch_.expect_resync(target_, topic->name);
-        alter_mirrors(proto::AlterMirrorsRequest::RESYNC, {}, {topic->name});
+        resync(topic->name);
       } else if (status.problem() == PartitionStatus::RECREATED) {
         mirrors_.erase(topic->id);
         deleted_here_.insert(topic->id);
@@ -94,12 +62,9 @@ std::string LinkAdmin::attend() {
 }
 
 std::string LinkAdmin::skipped_as(const std::string& name) {
-  proto::DescribeLinksRequest request;
-  request.set_name(link_.name);
-  const auto reply =
-      target_.call<proto::DescribeLinksReply>(proto::methods::kDescribeLinks, request);
-  if (!reply || reply->links_size() != 1) return "";
-  for (const auto& each : reply->links(0).sync().skipped()) {
+  const auto reply = describe();
+  if (!reply) return "";
+  for (const auto& each : reply->sync().skipped()) {
     if (each.name() == name) return each.kind();
   }
   return "";
@@ -132,42 +97,6 @@ void LinkAdmin::check_no_mirror_vanished() {
   for (const base::Uuid& id : mirrors_) {
     if (image.topic(id) == nullptr) target_.cluster.facts.wrong("the link has deleted a mirror");
   }
-}
-
-std::string LinkAdmin::alter_mirrors(int action, base::Duration waited,
-                                     const std::vector<std::string>& topics, bool validate_only) {
-  proto::AlterMirrorsRequest request;
-  request.set_validate_only(validate_only);
-  request.set_abort_transactions(true);  // A paused producer may leave one open.
-  request.set_link(link_.name);
-  request.set_action(static_cast<proto::AlterMirrorsRequest::Action>(action));
-  request.set_waited_ms(waited / std::chrono::milliseconds(1));
-  for (const std::string& topic : topics) request.add_topics(topic);
-  const auto reply = target_.call<proto::AlterMirrorsReply>(proto::methods::kAlterMirrors, request);
-  std::string undone = reply ? reply->error().message() : "the controllers do not answer";
-  for (int index = 0; reply && index < reply->topics_size(); ++index) {
-    const auto& topic = reply->topics(index);
-    if (topic.outcome() == proto::AlterMirrorsReply::DONE) continue;
-    undone = topic.name() + ": " + topic.reason();
-  }
-  if (reply && reply->error().code() != 0) undone.insert(0, "error: ");
-  target_.world.trace(proto::AlterMirrorsRequest::Action_Name(request.action()), undone);
-  return undone;
-}
-
-std::string LinkAdmin::promote(base::Instant first_asked_at,
-                               const std::vector<std::string>& topics) {
-  return alter_mirrors(proto::AlterMirrorsRequest::PROMOTE, target_.world.now() - first_asked_at,
-                       topics);
-}
-
-std::string LinkAdmin::try_out_promotion(base::Instant first_asked_at) {
-  return alter_mirrors(proto::AlterMirrorsRequest::PROMOTE, target_.world.now() - first_asked_at,
-                       {}, true);
-}
-
-std::string LinkAdmin::fail_over() {
-  return alter_mirrors(proto::AlterMirrorsRequest::FAILOVER, {}, {});
 }
 
 // A former source may have deleted more than its mirror knew, which verification rightly names.

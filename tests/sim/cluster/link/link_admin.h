@@ -6,26 +6,17 @@
 #include <cstdint>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "common/meta/link.h"
+#include "tests/sim/cluster/link/link_commands.h"
 #include "tests/sim/cluster/link/log_watch.h"
 #include "tests/sim/cluster/link/site.h"
 
-namespace proto {
-class MirrorPartitionStatus;
-}
-
 namespace sim {
 
-class LinkAdmin {
+class LinkAdmin : public LinkCommands {
  public:
   LinkAdmin(Site& source, Site& target, LogWatch& watch, meta::Link link);
-
-  // These make one attempt, and return whether the metadata is as wanted.
-  bool create();
-  bool set_paused(bool is_paused);
-  bool remove();
 
   // Reads the status once, and resolves what it reports. Returns what keeps the link from having
   // caught up according to its status, or "".
@@ -39,25 +30,16 @@ class LinkAdmin {
   // The compacted topic keeps its tombstones so briefly that a mirror may miss some.
   void expect_missed_tombstones() { may_miss_tombstones_ = true; }
 
-  // These ask once, and return why not all topics are done, or "".
-  std::string promote(base::Instant first_asked_at, const std::vector<std::string>& topics = {});
-  std::string try_out_promotion(base::Instant first_asked_at);
-  std::string fail_over();
   // Fails the run if Node/VerifyLink finds a difference. Returns why it did not finish, or "".
   std::string verify();
 
  private:
-  std::string alter_mirrors(int action, base::Duration waited,
-                            const std::vector<std::string>& topics, bool validate_only = false);
-  void alter_link(int action);
   void check_cause(const meta::Topic& topic, const proto::MirrorPartitionStatus& status);
   void check_no_mirror_vanished();
   bool starts_later_than_source(const std::string& partition);
 
   Site& source_;
-  Site& target_;
   LogWatch& watch_;
-  meta::Link link_;
   std::set<base::Uuid> mirrors_;  // It has seen these and has not deleted them.
   std::set<base::Uuid> deleted_here_;
   std::set<base::Uuid> deleted_at_source_;

@@ -9,8 +9,8 @@ namespace sim {
 using std::chrono::milliseconds;
 
 LinkFaults::LinkFaults(Site& first, Site& second)
-    : first_(first),
-      second_(second),
+    : first_(&first),
+      second_(&second),
       world_(first.world),
       network_(first.cluster.facts.network),
       random_(world_.random("link faults")),
@@ -25,8 +25,11 @@ void LinkFaults::stop_after(base::Duration span) {
 void LinkFaults::heal() {
   ++round_;
   is_separated_ = false;
-  first_.cluster.heal();
-  second_.cluster.heal();
+  for (Site* site : {first_, second_}) {
+    std::erase_if(kept_down_, [site](const auto& host) { return host.starts_with(site->name); });
+    site->cluster.heal();
+    if (first_ == second_) break;
+  }
 }
 
 BrokerMachine& LinkFaults::any_broker(Site& site) {
@@ -42,10 +45,12 @@ base::Duration LinkFaults::any_span() {
 void LinkFaults::step(std::uint64_t round) {
   if (round != round_) return;
   world_.after(milliseconds(random_.between(10, pause_max_ms_)), [this, round] { step(round); });
-  Site& site = random_.chance(1, 2) ? first_ : second_;
+  Site& site = random_.chance(1, 2) ? *first_ : *second_;
   const std::uint64_t kind = random_.below(10);
   if (kind < 3) return crash_or_freeze(any_broker(site));
-  if (kind < 5) return crash_or_freeze(*site.cluster.controllers[random_.below(3)]);
+  if (kind < 5)
+    return crash_or_freeze(
+        *site.cluster.controllers[random_.below(site.cluster.controllers.size())]);
   if (kind < 9) return harm_network(site);
   BrokerMachine& broker = any_broker(site);
   if (!broker.serving() || broker.frozen()) return;
@@ -71,13 +76,13 @@ void LinkFaults::crash_or_freeze(Machine& machine) {
 
 template <class Machine>
 void LinkFaults::start_later(Machine& machine) {
-  world_.after(any_span(), [&machine] {
-    if (!machine.up()) machine.start();
+  world_.after(any_span(), [this, &machine] {
+    if (!machine.up() && !kept_down_.contains(machine.host())) machine.start();
   });
 }
 
 void LinkFaults::harm_network(Site& site) {
-  Site& other = &site == &first_ ? second_ : first_;
+  Site& other = &site == first_ ? *second_ : *first_;
   const std::string host = any_broker(site).host();
   const std::uint64_t kind = random_.below(6);
   world_.trace("network fault at " + host, kind);
@@ -101,14 +106,14 @@ void LinkFaults::harm_network(Site& site) {
 }
 
 void LinkFaults::cut_between_sites() {
-  for (const std::string& one : first_.cluster.broker_hosts()) {
-    for (const std::string& other : second_.cluster.broker_hosts()) network_.cut(one, other);
+  for (const std::string& one : first_->cluster.broker_hosts()) {
+    for (const std::string& other : second_->cluster.broker_hosts()) network_.cut(one, other);
   }
 }
 
 void LinkFaults::heal_networks() {
-  first_.cluster.rpc.heal();
-  second_.cluster.rpc.heal();
+  first_->cluster.rpc.heal();
+  second_->cluster.rpc.heal();
   if (!is_separated_) network_.heal();
 }
 

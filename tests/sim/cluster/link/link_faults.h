@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "tests/sim/cluster/link/site.h"
@@ -12,12 +13,23 @@ namespace sim {
 class LinkFaults {
  public:
   LinkFaults(Site& first, Site& second);
+  // Later faults and heal() concern these sites, which may be the same.
+  void aim_at(Site& first, Site& second) {
+    first_ = &first;
+    second_ = &second;
+  }
 
   void start();
   // Begins no other faults after that time. Those that have begun end by themselves.
   void stop_after(base::Duration span);
   // Ends all faults, and begins no others.
   void heal();
+  // Cuts the machine's power, and no end of another fault starts it before heal() does.
+  template <class Machine>
+  void keep_down(Machine& machine) {
+    machine.crash(true);
+    kept_down_.insert(machine.host());
+  }
   // No broker reaches one of the other cluster until the networks are healed, which no random fault
   // does before end_separation().
   void separate_sites();
@@ -47,14 +59,15 @@ class LinkFaults {
   BrokerMachine& any_broker(Site& site);
   base::Duration any_span();
 
-  Site& first_;
-  Site& second_;
+  Site* first_;
+  Site* second_;
   World& world_;
   SimNetwork& network_;
   base::Random random_;
   const std::int64_t pause_max_ms_;
   std::uint64_t round_ = 0;  // It tells the steps of this start() from those of earlier ones.
   bool is_separated_ = false;
+  std::set<std::string> kept_down_;
 };
 
 }  // namespace sim

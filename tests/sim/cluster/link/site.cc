@@ -35,16 +35,32 @@ ClusterOptions at_site(ClusterOptions shape, Facts& facts, const std::string& na
 
 }  // namespace
 
+bool await_no_objection(Facts& facts, const std::string& otherwise,
+                        const std::function<std::string()>& objection) {
+  World& world = facts.world;
+  const base::Instant until = world.now() + std::chrono::seconds(90);
+  while (!world.failed()) {
+    const std::string last = objection();
+    if (last.empty()) break;
+    if (world.now() > until) facts.no_progress(otherwise + ": " + last);
+    world.run_for(std::chrono::milliseconds(200));
+  }
+  return !world.failed();
+}
+
 struct Site::ClientHost {
-  ClientHost(Cluster& cluster, const std::string& host)
+  ClientHost(Cluster& cluster, const std::string& host, client::ConnectionOptions connection)
       : executor(cluster.world, host),
         net(cluster.facts.network.join(host, executor)),
-        kafka(executor, *net, cluster.world.random(host + " client"), options(cluster, host)) {}
+        kafka(executor, *net, cluster.world.random(host + " client"),
+              options(cluster, host, std::move(connection))) {}
   ~ClientHost() { executor.kill(); }
 
-  static client::Client::Options options(const Cluster& cluster, const std::string& host) {
+  static client::Client::Options options(const Cluster& cluster, const std::string& host,
+                                         client::ConnectionOptions connection) {
     client::Client::Options all{.timeout = std::chrono::seconds(3),
-                                .connection = {.client_id = host}};
+                                .connection = std::move(connection)};
+    all.connection.client_id = host;
     for (const std::string& each : cluster.broker_hosts()) {
       all.bootstrap.push_back({each, kNodePort});
     }
@@ -70,9 +86,10 @@ Site::Site(Facts& facts, const std::string& site_name, const config::GivenValues
 
 Site::~Site() = default;
 
-client::Client& Site::new_client(const std::string& role) {
+client::Client& Site::new_client(const std::string& role, client::ConnectionOptions connection) {
   const std::string host = name + "-" + role + "-" + std::to_string(hosts_.size());
-  return hosts_.emplace_back(std::make_unique<ClientHost>(cluster, host))->kafka;
+  return hosts_.emplace_back(std::make_unique<ClientHost>(cluster, host, std::move(connection)))
+      ->kafka;
 }
 
 void Site::shut_down_clients() {

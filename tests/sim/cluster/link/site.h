@@ -1,4 +1,4 @@
-// One of the clusters of the link and restore workloads, and the machines of its clients.
+// One of the clusters of the link, restore and product workloads, and the machines of its clients.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +24,11 @@ inline constexpr const char* kUnclean = "unclean";
 // It is created while the link runs, and then deleted and created again.
 inline constexpr const char* kRecreated = "recreated";
 
+// Runs the world until `objection` returns "", and returns false if the run has failed. If that
+// takes too long, it fails the run with `otherwise` and the last objection.
+bool await_no_objection(Facts& facts, const std::string& otherwise,
+                        const std::function<std::string()>& objection);
+
 class Site {
  public:
   Site(Facts& facts, const std::string& site_name, const config::GivenValues& broker_settings,
@@ -31,7 +36,7 @@ class Site {
   ~Site();
 
   // Returns a Kafka client on a machine of its own, which lives as long as the site.
-  client::Client& new_client(const std::string& role);
+  client::Client& new_client(const std::string& role, client::ConnectionOptions connection = {});
   // Ends the tasks of all clients.
   void shut_down_clients();
 

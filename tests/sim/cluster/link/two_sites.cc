@@ -36,14 +36,7 @@ TwoSites::TwoSites(World& at)
 }
 
 bool TwoSites::await(const std::string& otherwise, const std::function<std::string()>& objection) {
-  const base::Instant until = world.now() + std::chrono::seconds(90);
-  while (!world.failed()) {
-    const std::string last = objection();
-    if (last.empty()) break;
-    if (world.now() > until) facts.no_progress(otherwise + ": " + last);
-    world.run_for(milliseconds(200));
-  }
-  return !world.failed();
+  return await_no_objection(facts, otherwise, objection);
 }
 
 bool TwoSites::insist(const std::string& otherwise, const std::function<bool()>& attempt) {

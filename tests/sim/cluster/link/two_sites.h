@@ -19,8 +19,7 @@ class TwoSites {
  public:
   explicit TwoSites(World& at);
 
-  // Runs the world until `objection` returns "", and returns false if the run has failed. If that
-  // takes too long, it fails the run with `otherwise` and the last objection.
+  // Calls await_no_objection().
   bool await(const std::string& otherwise, const std::function<std::string()>& objection);
   // Does the same until an attempt succeeds.
   bool insist(const std::string& otherwise, const std::function<bool()>& attempt);
