@@ -40,6 +40,7 @@ moldau_library(sim_tier
 moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc DEPS sim_cluster)
 
 # The same with seeded defects.
+find_package(nlohmann_json REQUIRED)  # The second copy of `admin` links it.
 moldau_mutants(sim_cluster_mutants SOURCES cluster_mutants.cc
   MUTABLE broker_api broker_access broker_coordination broker_replication broker_hosting broker_partition broker_log broker_replica
     broker_share broker_share_core broker_backup broker_tier_core
