@@ -25,6 +25,7 @@ struct SourceSecurity {
   std::string version;
   // ReplaceableSecurity sets this instead of the last two.
   std::function<std::shared_ptr<const SourceSecurity>()> latest;
+  bool may_go_anywhere = false;  // The file has a secret and no bootstrap.servers.
 };
 using SourceSecurityPtr = std::shared_ptr<const SourceSecurity>;
 

@@ -13,6 +13,7 @@
 #include "broker/shell/security/source_credentials.h"
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/tiering.h"
+#include "common/base/text.h"
 #include "common/config/number.h"
 #include "common/config/tier_config.h"
 #include "common/host/allocator.h"
@@ -61,10 +62,13 @@ LoadSourceSecurity source_security_loader(const config::BrokerConfig& config,
                                           base::Diag& diag) {
   std::vector<io::Net*> reactors(pool.size());
   for (std::size_t i = 0; i < pool.size(); ++i) reactors[i] = &pool[i];
+  const auto strict =
+      config::BrokerLayers{.given = &config.given}.value("moldau.link.credentials.strict");
   const SourceCredentials::Options options{
       .directory = config.link_credentials_dir,
       .reactors = std::move(reactors),
       .aws_identity_hosts = config.link_aws_identity_hosts,
+      .is_strict = base::equals_ignoring_case(*strict, "true"),
       .cloud = {
           .metadata_endpoint = config.tier->provider == "s3" ? config.tier->metadata_endpoint : "",
           .environment = host::process_variable,

@@ -13,6 +13,10 @@ namespace meta {
 
 bool needs_strict_credentials(const Link& link, const Links& existing, int level) {
   if (link.credentials.empty() || level < base::kLossLevel) return false;
+  const auto uses_them = [&](const auto& each) {
+    return each.second.credentials == link.credentials;
+  };
+  if (std::ranges::none_of(existing, uses_them)) return false;
   return std::ranges::none_of(existing, [&](const auto& each) {
     const Link& other = each.second;
     return !other.strict_credentials && other.credentials == link.credentials &&

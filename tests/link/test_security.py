@@ -63,8 +63,6 @@ class SecuredLink(Link):
 
     def write_credentials(self, properties: dict[str, object]) -> None:
         """Replaces the file at once, as Kubernetes does."""
-        listed = ",".join(f"127.0.0.1:{port}" for port in self.source.ports.values())
-        properties = {"bootstrap.servers": listed, **properties}
         escaped = {key: str(value).replace("\\", "\\\\").replace("\n", "\\n") for key, value in properties.items()}
         draft = self.directory / "draft"
         draft.write_text("".join(f"{key}={value}\n" for key, value in escaped.items()))

@@ -318,6 +318,11 @@ io::Task<std::string> preview_link(CheckCall call) {
   if (const auto wrong =
           why_wrong_source(call.link, state->listing.cluster_id, call.node.cluster_id))
     state->facts.warnings.push_back(*wrong + " The link would copy nothing.");
+  if (call.clients->security()->may_go_anywhere) {
+    state->facts.warnings.emplace_back(
+        "The credentials have no bootstrap.servers, so whoever may delete and create links can "
+        "send them to any server.");
+  }
   if (!co_await compute_aside(call, [state] { state->plan_topics(); })) co_return "";
   std::vector<io::Task<void>> reads;
   for (const auto read : {read_topic_permissions, read_configs_to_preview, count_records_to_copy,

@@ -269,6 +269,7 @@ client::Credentials cloud_credentials(const auth::CloudLogin& login,
 struct SourceCredentials::Settings {
   config::ClientSecurity client;  // It has no mechanism if is_cloud().
   auth::CloudLogin cloud;
+  bool lists_source = false;
 
   bool is_cloud() const { return cloud.oauth || cloud.aws; }
 
@@ -283,7 +284,7 @@ struct SourceCredentials::Settings {
     if (!security) return with_hint(security.error());
     if (login->aws && (!security->tls || security->tls->endpoint_identification.empty()))
       return std::unexpected("AWS_MSK_IAM needs SASL_SSL with verified host names");
-    return Settings{*security, *login};
+    return Settings{*security, *login, all.contains("bootstrap.servers")};
   }
 };
 
@@ -324,10 +325,10 @@ OrReason<SourceSecurityPtr> SourceCredentials::load_text(const std::string& text
   RETURN_IF_ERROR(all);
   const auto settings = Settings::from(*all);
   RETURN_IF_ERROR(settings);
-  const bool must_list =
-      settings->is_cloud() || (link.strict_credentials && settings->client.mechanism);
+  const bool must_list = settings->is_cloud() || ((link.strict_credentials || options_.is_strict) &&
+                                                  settings->client.mechanism);
   RETURN_IF_ERROR(check_source_is_listed(*all, link, must_list));
-  if (link.strict_credentials)
+  if (options_.is_strict || settings->is_cloud())
     RETURN_IF_ERROR(check_secrets_are_inside(settings->client, options_.directory));
   // The version is computed first. A file that changes afterwards is then loaded again next time.
   const auto version = credentials_version(text, settings->client, settings->cloud);
@@ -375,6 +376,7 @@ OrReason<SourceCredentials::Loaded> SourceCredentials::make(const Settings& sett
     const auto credentials = sasl_credentials(settings.client);
     RETURN_IF_ERROR(credentials);
     security->credentials = *credentials;
+    security->may_go_anywhere = !settings.lists_source;
   }
   if (security->credentials) security->credentials->extensions = settings.cloud.extensions;
   return loaded;

@@ -22,6 +22,7 @@ class SourceCredentials {
     // among themselves. They outlive all connections.
     std::vector<io::Net*> reactors;
     std::vector<std::string> aws_identity_hosts;
+    bool is_strict = false;  // This is moldau.link.credentials.strict.
     // Its environment and its metadata endpoint give the broker's own AWS identity, and its
     // `make_client` reaches token services.
     host::S3Options cloud;

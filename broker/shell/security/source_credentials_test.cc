@@ -126,8 +126,8 @@ TEST_F(SourceCredentialsTest, ExplainsErrorsWithoutSecrets) {
   }
 }
 
-// Goal: a secret goes only to listed addresses, and comes only from the directory. Links of earlier
-// releases keep their files.
+// Goal: a secret goes only to listed addresses, and comes only from the directory. Without the
+// setting, the files of earlier releases work.
 TEST_F(SourceCredentialsTest, ConfinesSecrets) {
   const std::string outside = new_directory();
   std::ofstream(outside + "/token") << "abc";
@@ -139,15 +139,18 @@ TEST_F(SourceCredentialsTest, ConfinesSecrets) {
       {listed + outside + "/token", "is outside"},
       {listed + "./.." + outside.substr(outside.rfind('/')) + "/token", "is outside"},
       {listed + "old.properties", "a file of properties"}};
-  for (const auto& [text, cause] : cases) {
-    is_strict = false;
+  SourceCredentials strict({.directory = directory, .is_strict = true}, clock, diag);
+  const auto strict_error = [&](const std::string& text) {
     EXPECT_EQ(error_in(load(text)), "");
-    is_strict = true;
-    EXPECT_THAT(error_in(load(text)), HasSubstr(cause));
-  }
-  EXPECT_EQ(error_in(load(listed + "token")), "");
-  EXPECT_EQ(error_in(load(listed + directory + "/token")), "");
-  EXPECT_EQ(error_in(load("security.protocol=SSL")), "");
+    return error_in(strict.load({.source = {"source.invalid:9092"}, .credentials = "old"}));
+  };
+  for (const auto& [text, cause] : cases) EXPECT_THAT(strict_error(text), HasSubstr(cause));
+  EXPECT_EQ(strict_error(listed + "token"), "");
+  EXPECT_EQ(strict_error(listed + directory + "/token"), "");
+  EXPECT_EQ(strict_error("security.protocol=SSL"), "");
+  EXPECT_TRUE(load(plain + "token").value()->may_go_anywhere);
+  is_strict = true;
+  EXPECT_THAT(error_in(load(plain + "token")), HasSubstr("bootstrap.servers is missing"));
   std::filesystem::remove_all(outside);
 }
 

@@ -141,6 +141,13 @@ constexpr Def kDefs[] = {
      .store = to<&BrokerConfig::link_credentials_dir>,
      .documentation = "The directory with the credentials of cluster links. The credentials NAME "
                       "are the Kafka client properties in the file NAME.properties."},
+    {.name = "moldau.link.credentials.strict",
+     .type = Type::kBoolean,
+     .default_value = "false",
+     .level = 11,
+     .documentation = "Whether a link's SASL credentials need bootstrap.servers, and its secret "
+                      "files must be inside "
+                      "moldau.link.credentials.dir."},
     {.name = "moldau.link.fetchers",
      .type = Type::kInt,
      .default_value = "16",
