@@ -12,6 +12,9 @@ from harness.gateway import Gateway
 from harness.node import Moldau
 from harness.wait import until, until_equal
 
+from gateway.records_client import says
+from gateway.stack import running
+
 SETTINGS = {"offsets.topic.num.partitions": 1, "share.coordinator.state.topic.num.partitions": 1}
 PAY = {"type": "record", "name": "Pay", "fields": [{"name": "id", "type": "long"}]}
 SCHEMAS = {
@@ -105,9 +108,29 @@ def goes_on(stack, old):
         node.kill()
 
 
+def gateway_goes_first(stack, old):
+    """The gateway and the command are upgraded before the broker."""
+    node = Moldau(stack.new_folder(), old / "moldau", SETTINGS)
+    commands = Commands(str(stack.binaries), node.bootstrap)
+    try:
+        node.start()
+        with running(stack.new_gateway(node.bootstrap)) as gateway:
+            work(gateway, commands)
+            check_queue(gateway, commands)
+            commands.run("produce", "jobs", lines="held\n")
+            held = {"receipts": [receive(gateway)["receipt"]]}
+            for path, body in ((f"{QUEUE}/release?delay=1m", held), (f"{QUEUE}/reject?reason=x", held),
+                               ("/v1/topics/jobs/queues/new/receive?from=earliest", None)):
+                says(gateway.call("POST", path, body, status=501), "needs feature version 11")
+    finally:
+        node.kill()
+
+
 def run_released(suite, stack):
     if stack.is_kafka:
         return
     for name, old in releases.at_hand(suite, "released: the schemas and queues of {} go on", releases.WITH_GATEWAY,
                                       stack.long):
         suite.run(name, functools.partial(goes_on, stack, old))
+    for name, old in releases.at_hand(suite, "released: queues work in front of {}", ["7cd35a5"], stack.long):
+        suite.run(name, functools.partial(gateway_goes_first, stack, old))

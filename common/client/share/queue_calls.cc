@@ -4,8 +4,10 @@
 #include <map>
 #include <numeric>
 #include <optional>
+#include <string>
 #include <utility>
 
+#include "common/base/level.h"
 #include "common/wire/msg/moldau_share_acknowledge_request.h"
 #include "common/wire/msg/moldau_share_acknowledge_response.h"
 #include "common/wire/msg/moldau_share_receive_request.h"
@@ -19,6 +21,19 @@ namespace {
 // cannot write the group's state.
 constexpr std::chrono::seconds kQueueCallTimeout{8};
 constexpr std::int16_t kReadsExistingSince = 1;
+
+// Brokers do not list the APIs for queues, so only the feature version tells what one understands.
+Try<void> check_loss_level(const Connection& connection, const Queue& queue,
+                           const std::string& what) {
+  for (const auto& feature : connection.capabilities().supported_features) {
+    if (feature.name != base::kLevelFeature || feature.max_version >= base::kLossLevel) continue;
+    return std::unexpected(refusal("group " + queue.group, wire::ErrorCode::kUnsupportedVersion,
+                                   what + " needs feature version " +
+                                       std::to_string(base::kLossLevel) +
+                                       ", and the broker runs an earlier release"));
+  }
+  return {};
+}
 
 // The state of one call of acknowledge().
 class Acknowledger {
@@ -70,7 +85,7 @@ class Acknowledger {
         continue;
       }
       if (!connections.contains(leader)) {
-        auto opened = co_await client_.connect(Target::broker_id(leader), until);
+        auto opened = co_await connect(leader, until);
         connections.emplace(leader, std::move(opened));
       }
       if (const auto& connection = connections.at(leader)) {
@@ -86,6 +101,17 @@ class Acknowledger {
       co_await client_.finished(call.exchange);
       read_response(call);
     }
+  }
+
+  io::Task<Try<std::shared_ptr<Connection>>> connect(std::int32_t leader, base::Instant until) {
+    auto opened = co_await client_.connect(Target::broker_id(leader), until);
+    const auto has_detail = [](const HeldRange& range) {
+      return range.type >= Acknowledgement::kReleaseAfterDelay;
+    };
+    if (!opened || std::ranges::none_of(ranges_, has_detail)) co_return opened;
+    const Try<void> good = check_loss_level(**opened, queue_, "a delay or a reason");
+    if (!good) co_return std::unexpected(good.error());
+    co_return opened;
   }
 
   wire::MoldauShareAcknowledgeRequest request_for(const Call& call) const {
@@ -179,8 +205,15 @@ io::Task<Try<void>> try_subscribe(Client& client, Queue queue, base::Instant unt
                                             .topic_name = queue.topic->name,
                                             .timeout_ms = Client::leave_time_to_answer(left),
                                             .reads_existing = reads_existing};
-  const Versions versions{.min = reads_existing ? kReadsExistingSince : std::int16_t{0}};
+  // A broker closes the connection at a version that it does not know.
+  const Versions versions{.max = reads_existing ? kReadsExistingSince : std::int16_t{0}};
   const Target coordinator = Target::coordinator(queue.group);
+  if (reads_existing) {
+    const auto opened = co_await client.connect(coordinator, until, Lane::kGroup);
+    if (!opened) co_return std::unexpected(opened.error());
+    if (auto good = check_loss_level(**opened, queue, "asking for the existing records"); !good)
+      co_return good;
+  }
   const auto reply = co_await client.try_call<wire::MoldauShareSubscribeResponse>(
       coordinator, std::move(request), until, versions, Lane::kGroup);
   if (!reply) co_return std::unexpected(reply.error());
