@@ -144,6 +144,17 @@ TEST_F(QueueApiTest, ReceivesAndAcknowledges) {
   EXPECT_EQ(to_text(post("receive")), R"({"records":[]})");
 }
 
+// Goal: a long lock is promised only once it is stored, also if its leader ends as it responds.
+TEST_F(QueueApiTest, ConfirmsLongLocksBeforeItResponds) {
+  append(0, {{0, "a"}});
+  on_acquisition = [this] { logs[0].leader = 2; };
+  EXPECT_EQ(post("receive?lock=6h")["records"].size(), 1u);
+  EXPECT_THAT(settled, ElementsAre("0-0:4"));
+  append(0, {{0, "b"}});
+  on_acquisition = [this] { logs[0].leader = -1; };
+  EXPECT_EQ(post("receive?lock=6h")["lock_ms"], 10'000);
+}
+
 // Goal: a lost lock fails alone, also after the leader has moved, but a bad receipt stops all.
 TEST_F(QueueApiTest, ReportsEachReceipt) {
   append(0, {{0, "a"}, {0, "b"}});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <tuple>
 
 #include "common/text/quantity.h"
 #include "gateway/records/read_query.h"
@@ -79,8 +80,14 @@ Try<void> add_json_receipts(std::string_view body, const std::string& detail,
     if (std::ssize(query.receipts) > kQueueRecordsMax) break;
     query.receipts.push_back(each.get_ref<const std::string&>());
   }
-  const Json* value = detail.empty() || detail == "lock" ? nullptr : member(*json, detail);
+  const Json* value = detail.empty() ? nullptr : member(*json, detail);
   if (value == nullptr || value->is_null()) return {};
+  // Earlier releases accept any value of this member, and `lock_ms` shows what has been granted.
+  if (detail == "lock") {
+    if (value->is_string() && query.details.lock.count() == 0)
+      std::ignore = set_lock(query.details.lock, value->get_ref<const std::string&>());
+    return {};
+  }
   if (!value->is_string()) return fail(400, "The member " + detail + " must be a string.");
   return set_detail(query, detail, value->get_ref<const std::string&>());
 }

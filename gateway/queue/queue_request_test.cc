@@ -67,6 +67,9 @@ TEST(QueueRequest, ReadsADelayAndAReason) {
   EXPECT_EQ(parse(kRelease, "delay=0s").value().type, kReleaseAfterDelay);
   EXPECT_EQ(parse(kRelease, "delay=7d").value().details.delay, kQueueDelayMax);
   EXPECT_EQ(parse(kReject, "", R"({"receipts":[],"reason":"bad"})").value().details.reason, "bad");
+  EXPECT_EQ(parse(kRenew, "", R"({"receipts":[],"lock":"2m"})").value().details.lock.count(),
+            120'000);
+  EXPECT_EQ(parse(kRenew, "", R"({"receipts":[],"lock":"25h"})").value().details.lock.count(), 0);
   EXPECT_FALSE(parse(kRelease, "delay=8d"));
   EXPECT_FALSE(parse(kRelease, "", R"({"receipts":[],"delay":5})"));
   EXPECT_FALSE(parse(kRelease, "reason=bad"));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <chrono>
 #include <optional>
 #include <set>
 #include <tuple>
@@ -16,6 +17,10 @@ namespace gateway {
 namespace {
 
 using client::Acknowledgement;
+
+// Before it responds, a leader stores at most the group's lock duration, which has this default.
+constexpr std::chrono::milliseconds kStoredLock{30'000};
+static_assert(kStoredLock > kQueueOutageTimeout);
 
 // The records that one leader has acquired for the request.
 struct Delivery {
@@ -173,8 +178,10 @@ class Receiver {
       round.errors.add(fetched.error());
       round.unavailable.insert(partitions.begin(), partitions.end());
     }
-    if (!delivery.shown.empty() && !call_.exchange.is_closed())
+    if (!delivery.shown.empty() && !call_.exchange.is_closed()) {
+      if (query_.lock > kStoredLock) co_await confirm_locks(delivery);
       round.response = co_await response_with(delivery);
+    }
     if (call_.exchange.is_closed()) {
       round.response.reset();
       delivery.leftovers.insert(delivery.leftovers.end(), delivery.shown.begin(),
@@ -182,6 +189,22 @@ class Receiver {
     }
     if (round.response) receiving_.services.records.consumed += delivery.chunk.records.size();
     co_return std::move(delivery.leftovers);
+  }
+
+  // A renewal succeeds only once the whole lock is stored, and it follows a change of the leader.
+  io::Task<void> confirm_locks(Delivery& delivery) {
+    std::vector<client::HeldRange> ranges = delivery.shown;
+    for (client::HeldRange& range : ranges) range.type = Acknowledgement::kRenew;
+    const client::AcknowledgeDetails details{.lock = query_.lock};
+    const auto kafka = queues_.borrow_client();
+    const client::Acknowledged done = co_await client::acknowledge(
+        *kafka, queue_, std::move(ranges), details, kafka->now() + kQueueOutageTimeout);
+    // The worker gets the records in any case, because they may be locked for hours.
+    const auto is_in_doubt = [](const client::Try<void>& each) {
+      return !each && each.error().retriable;
+    };
+    if (std::ranges::any_of(done.results, is_in_doubt))
+      delivery.lock_ms = static_cast<std::int32_t>((kStoredLock - kQueueOutageTimeout).count());
   }
 
   io::Task<client::Try<void>> fetch_from(std::int32_t leader, std::vector<std::int32_t> partitions,
