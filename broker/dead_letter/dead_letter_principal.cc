@@ -19,6 +19,7 @@ std::optional<DeadLetterPrincipal> DeadLetterPrincipal::of(const config::Overrid
 }
 
 std::string DeadLetterPrincipal::to_string() const {
+  if (host.empty()) return principal;
   return principal + std::string(kBeforePrincipalHost) + host;
 }
 

@@ -13,7 +13,7 @@
 
 namespace broker {
 
-// Only brokers choose this config's value.
+// Only brokers and super users choose this config's value.
 inline constexpr std::string_view kDeadLetterPrincipalConfig = "moldau.share.dead.letter.principal";
 
 // What the broker is about to do in the user's name.

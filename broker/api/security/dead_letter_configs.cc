@@ -1,5 +1,6 @@
 #include "broker/api/security/dead_letter_configs.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -50,6 +51,10 @@ DeadLetterChange dead_letter_change(const std::vector<Config>& configs) {
 // This does not look at the group's current configs, which another request may be changing.
 template <class Config>
 void name_dead_letter_principal(const Context& context, std::vector<Config>& configs) {
+  const auto names_user = [](const Config& each) {
+    return each.name == kDeadLetterPrincipalConfig && !base::trim(each.value.value_or("")).empty();
+  };
+  if (context.may.everything() && std::ranges::any_of(configs, names_user)) return;
   const DeadLetterChange change = dead_letter_change(configs);
   std::erase_if(configs,
                 [](const Config& each) { return each.name == kDeadLetterPrincipalConfig; });
