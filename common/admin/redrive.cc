@@ -141,9 +141,12 @@ io::Task<Try<void>> Redrive::run_round(base::WallMs now) {
   if (is_finished()) co_return Try<void>();
   if (auto good = co_await read_letters(); !good) co_return good;
   if (auto good = co_await check_progress(); !good) co_return good;
-  for (Letters rest(letters_); !rest.empty();) {
-    if (auto good = co_await send_to_topic(take_same(rest, &DeadLetter::topic)); !good)
-      co_return good;
+  for (const bool is_checking : {true, false}) {
+    is_checking_ = is_checking;
+    for (Letters rest(letters_); !rest.empty();) {
+      if (auto good = co_await send_to_topic(take_same(rest, &DeadLetter::topic)); !good)
+        co_return good;
+    }
   }
   for (const auto& [where, next] : fetcher_.positions()) {
     RedrivePlan::Range& range = plan_.partitions[static_cast<std::size_t>(where.second)];
@@ -241,12 +244,16 @@ io::Task<Try<void>> Redrive::send_to_topic(Letters letters) {
     const std::int32_t partition = take_same(rest, &DeadLetter::partition).front().partition;
     if (partition < std::ssize(topic->partitions)) queries.push_back({.partition = partition});
   }
-  const auto ends = co_await client::list_offsets(client_, *topic, std::move(queries), false);
+  const auto ends = co_await client::list_offsets(client_, *topic, queries, false);
   if (!ends) co_return std::unexpected(ends.error());
+  auto stable = ends;
+  if (is_checking_) stable = co_await client::list_offsets(client_, *topic, queries, true);
+  if (!stable) co_return std::unexpected(stable.error());
   client::BufferedProducer& producer = producer_for(*topic);
   for (std::size_t i = 0; !letters.empty(); ++i) {
     const std::int64_t end = i < ends->size() ? (*ends)[i].value_or(0) : 0;
     const Letters some = take_same(letters, &DeadLetter::partition);
+    if (is_checking_ && i < stable->size() && some.back().offset < (*stable)[i]) continue;
     if (auto good = co_await send_to_partition(producer, some, end); !good) co_return good;
   }
   if (producer.empty()) co_return Try<void>();
@@ -317,6 +324,7 @@ io::Task<Try<void>> Redrive::find_committed(client::TopicInfo topic, Letters let
 
 void Redrive::add(client::BufferedProducer& producer, const DeadLetter& letter,
                   const client::FetchedRecord* original, const Committed& committed) {
+  if (is_checking_) return;
   const bool is_aborted =
       letter.is_aborted.value_or(false) || (original != nullptr && original->is_transactional &&
                                             !committed.offsets.contains(letter.offset));
@@ -360,6 +368,7 @@ void Redrive::count_sent(const DeadLetter& letter, bool is_original) {
 }
 
 void Redrive::skip(const DeadLetter& letter, const std::string& reason) {
+  if (is_checking_) return;
   ++outcome_.skipped;
   if (outcome_.reasons.size() < kRedriveReasonsMax)
     outcome_.reasons.push_back("the dead letter at " + letter.place + " cannot be sent: " + reason);

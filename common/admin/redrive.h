@@ -107,6 +107,9 @@ class Redrive {
   Outcome outcome_;
   // These belong to the current round.
   base::WallMs now_ = 0;
+  // A first pass only looks for open transactions and sends nothing, because every repetition of a
+  // round that has failed halfway would send its first records again.
+  bool is_checking_ = false;
   std::vector<DeadLetter> letters_;
   std::vector<bool> is_original_;  // It has the indexes of `letters_`.
 };

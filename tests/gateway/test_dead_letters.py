@@ -81,6 +81,19 @@ def aborted_records(stack: Stack, copies: bool) -> None:
     equal(topic.values(), ["commit"] * (1 if copies else 2), "the committed records")
 
 
+def refused_redrive(stack: Stack) -> None:
+    """The group reads two topics, and the later one in the redrive's order has an open transaction."""
+    topic, queue, letters = queue_with_letters(stack, "letters-open", False)
+    plain = new_topic(stack.gateway, stack.commands, "letters-before")
+    plain.post("job")
+    run_script(deps.python(), TRANSACTIONS, stack.node.bootstrap, topic.name, "open")
+    for each in queue, Queue(stack.gateway, plain.name, queue.group):
+        each.settle("reject", *each.take(1))
+    await_letters(letters, 2)
+    check("an open transaction" in stack.commands.run("group", "redrive", queue.group, "--yes", code=1), "the cause")
+    equal(plain.values(), ["job"], "the records of the other topic")
+
+
 def circles(stack: Stack) -> None:
     """Each group's dead letters go to the next group's topic, and those of the last to the first."""
     for names in ["dlq.self"], ["dlq.ping", "dlq.pong"]:
@@ -132,6 +145,8 @@ def permissions(stack: Stack) -> None:
     equal(letters.values(), ["letters-first"], "the copies of one readable topic")
     commands.run("config", "set", "group", group, f"{NAME}=dlq.own")
     await_letters(letters, 2)
+    commands.run("config", "set", "group", group, f"{PRINCIPAL}=User:{user}")
+    reject_in("letters-third")
 
 
 def run_dead_letters(suite: Suite, stack: Stack) -> None:
@@ -140,5 +155,6 @@ def run_dead_letters(suite: Suite, stack: Stack) -> None:
     suite.run("dead letters: a copy has the reason, the headers and a large value", lambda: whole_copies(stack))
     suite.run("dead letters: aborted originals are not redriven", lambda: aborted_records(stack, False))
     suite.run("dead letters: aborted copies are not redriven", lambda: aborted_records(stack, True))
+    suite.run("dead letters: a redrive that must be repeated sends nothing", lambda: refused_redrive(stack))
     suite.run("dead letters: they do not go round in circles", lambda: circles(stack))
     suite.run("dead letters: the ACLs of whoever configured them apply", lambda: permissions(stack))
