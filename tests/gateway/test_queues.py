@@ -154,6 +154,8 @@ def growing_topics(stack: Stack) -> None:
     delete_topic(topic, commands)
     new_topic(stack.gateway, commands, name, 2)
     delivers_all("ef")
+    equal(sorted(commands.run("consume", name, "-g", "queue-late", "--queue", "--from", "earliest", "-n", "2").split()),
+          ["e", "f"], "the records of a new group")
 
 
 def delays(stack: Stack) -> None:

@@ -16,6 +16,7 @@
 #include "cli/command/topics/topic_lookup.h"
 #include "cli/text/message_format.h"
 #include "cli/text/shared.h"
+#include "common/text/offset_spec.h"
 
 namespace cli {
 namespace {
@@ -133,7 +134,9 @@ void check_queue_options(const ConsumeOptions& options) {
   const auto refuse = [&](std::string_view option, std::string hint) {
     throw usage_failure(fmt::format("{} cannot be combined with --queue", option), std::move(hint));
   };
-  if (!options.offsets.empty() || (!options.from.empty() && options.from != "beginning")) {
+  const auto from = text::parse_offset_spec(options.from, Context::now());
+  const bool is_beginning = from && from->kind == text::OffsetSpec::Kind::kBeginning;
+  if (!options.offsets.empty() || (!options.from.empty() && !is_beginning)) {
     refuse(options.offsets.empty() ? "--from " + options.from : "--offset",
            "a new share group takes --from beginning, and `moldau group seek` moves any other");
   }
