@@ -98,6 +98,7 @@ Window::Window(const share_state::State& stored, ConfigPtr config, Stats& stats,
       dropped_(dropped),
       written_start_(stored.start) {
   for (const auto& batch : stored.batches) restore(batch, now);
+  limit_first_delays();
   give_up_exhausted();
   advance(now);
 }
@@ -129,6 +130,7 @@ std::optional<base::Instant> Window::last_lock_end(const Holder& holder) const {
 
 void Window::configure(ConfigPtr config) {
   config_ = std::move(config);
+  limit_first_delays();
   give_up_exhausted();
 }
 

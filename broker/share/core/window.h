@@ -121,6 +121,8 @@ class Window {
   void release(Range& range, Now now, std::optional<std::int32_t> delay_ms);
   // Returns the number of offsets that were available.
   std::int64_t archive_available(Span span);
+  // Shortens the delays that producers have asked for, if their limit has been lowered.
+  void limit_first_delays();
   void give_up_exhausted();
   void give_up(Range& range, bool is_rejected);
 

@@ -61,6 +61,21 @@ void Window::restore(const share_state::StateBatch& batch, Now now) {
   }
 }
 
+void Window::limit_first_delays() {
+  for (Range& range : ranges_.all()) {
+    if (!range.is_delayed() || range.delivery_count > 0 ||
+        range.duration_ms <= config_->delivery_delay_max_ms)
+      continue;
+    const std::int32_t excess_ms = range.duration_ms - config_->delivery_delay_max_ms;
+    range.duration_ms -= excess_ms;
+    range.not_before_ms -= excess_ms;
+    range.until -= std::chrono::milliseconds(excess_ms);
+    // Otherwise the later time would win at the share coordinator.
+    if (range.revision < INT32_MAX) ++range.revision;
+    range.progress = Range::Progress::kChanged;
+  }
+}
+
 void Window::store_sent_counts() {
   for (Range& range : ranges_.all()) {
     if (range.state != DeliveryState::kAvailable || !range.is_unsent) continue;

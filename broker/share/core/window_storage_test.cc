@@ -42,6 +42,22 @@ TEST_F(WindowStorage, KeepsLocksWithoutASession) {
   EXPECT_EQ(acknowledge(worker, 4, 4, {kAccept}), ErrorCode::kNone);
 }
 
+// Goal: a lower limit frees the records that their producer has delayed, and a higher one does not
+// delay them again.
+TEST_F(WindowStorage, ShortensFirstDelaysToTheirLimit) {
+  append(0, 1);
+  window->defer({{Deferred{span_of(0, 1), 3'600'000}}}, now);
+  config.delivery_delay_max_ms = 60'000;
+  change_leader();
+  EXPECT_EQ(window->ranges().next_deadline(), now.instant + 1min);
+  config.delivery_delay_max_ms = 0;
+  window->configure(std::make_shared<config::ShareGroupConfig>(config));
+  EXPECT_EQ(window->ranges().next_deadline(), now.instant);
+  config.delivery_delay_max_ms = 3'600'000;
+  change_leader();
+  EXPECT_EQ(fetch(ann), "0-0x1");
+}
+
 // Goal: neither a response that never left nor a wrong clock hides a record for long.
 TEST_F(WindowStorage, BoundsRestoredLocks) {
   append(0, 1);
