@@ -133,6 +133,9 @@ TEST_F(ShareApi, FollowsTheLogStartOffset) {
   EXPECT_EQ(ask_coordinator({}).state.start, base::Offset(7));
   EXPECT_EQ(describe().removed_count, 7);
   world.run_for(6min);
+  EXPECT_EQ(describe().removed_count, 7);
+  reset_to(base::Offset(10));
+  world.run_for(2min);
   EXPECT_EQ(node.broker()->node().shares->gauges().at(0).partitions, 0);
   EXPECT_EQ(node.broker()->node().shares->gauges().at(0).removed, 7);
   world.run_for(15min);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstddef>
+#include <span>
 #include <utility>
 
 #include "broker/share/slice_reader.h"
@@ -12,9 +14,22 @@ namespace {
 // One update passes so many bytes of markers and aborted batches.
 constexpr std::uint32_t kAgeSearchBytes = 1 << 20;
 
+// Returns when the first record from `offset` on is due, if its producer has delayed it.
+std::optional<base::WallMs> end_of_delay(std::span<const RecordRun> runs, base::Offset offset,
+                                         std::int32_t delay_max_ms) {
+  const auto run = std::ranges::partition_point(
+      runs, [offset](const RecordRun& each) { return each.span.end <= offset; });
+  if (run == runs.end() || run->delay_ms == 0 || run->sent_ms < 0 ||
+      run->sent_ms > INT64_MAX - delay_max_ms)
+    return std::nullopt;
+  return run->sent_ms + std::min(run->delay_ms, delay_max_ms);
+}
+
 }  // namespace
 
 void BacklogAge::update(const Window& window, const LogSource& log) {
+  const std::int32_t delay_max_ms = window.config().delivery_delay_max_ms;
+  if (std::exchange(delay_max_ms_, delay_max_ms) != delay_max_ms) oldest_.reset();
   if (const base::Offset oldest = window.oldest_offset();
       std::exchange(oldest_, oldest) != oldest) {
     next_ = oldest;
@@ -34,33 +49,42 @@ void BacklogAge::update(const Window& window, const LogSource& log) {
       if (answer.cold) {
         reader_.warm_up({*answer.cold}, [] {});
       } else if (answer.slice) {
-        search(answer);
+        search({log.partition()->topic_id(), log.partition()->index()}, answer);
       } else {
         next_ = log.visible_end();  // Compaction has removed the rest.
       }
     }
   }
   has_backlog_ = is_found_ || next_ < log.visible_end();
-  if (!has_backlog_) written_ms_.reset();
+  if (!has_backlog_) due_ms_.reset();
 }
 
-void BacklogAge::search(const ReadAnswer& answer) {
+void BacklogAge::search(const PartitionId& partition, const ReadAnswer& answer) {
   SliceReader batches(answer, reader_.may_block());
   while (!is_found_) {
     const auto next = batches.next();
     if (!next && next.error().code == EAGAIN) return reader_.warm_up({batches.rest()}, [] {});
     if (!next || !*next) break;
     const BatchHeader& header = **next;
+    std::span<const RecordRun> runs;
+    if (header.batch.is_deliverable && delay_max_ms_ > 0) {
+      std::size_t work = 0;
+      const auto decoded = cache_.decode(partition, batches, header, work);
+      if (!decoded && decoded.error().code == EAGAIN)
+        return reader_.warm_up({batches.rest()}, [] {});
+      if (decoded) runs = (*decoded)->runs();
+    }
     is_found_ = header.batch.is_deliverable;
-    if (is_found_) written_ms_ = header.max_timestamp;
+    if (is_found_)
+      due_ms_ = end_of_delay(runs, next_, delay_max_ms_).value_or(header.max_timestamp);
     next_ = header.batch.span.end;
   }
   reader_.note_warm();
 }
 
 std::optional<std::int64_t> BacklogAge::age_ms(base::WallMs now_ms) const {
-  if (!written_ms_ || *written_ms_ < 0) return std::nullopt;
-  return std::max<std::int64_t>(now_ms - *written_ms_, 0);
+  if (!due_ms_ || *due_ms_ < 0) return std::nullopt;
+  return std::max<std::int64_t>(now_ms - *due_ms_, 0);
 }
 
 }  // namespace broker::share

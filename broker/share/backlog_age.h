@@ -1,6 +1,6 @@
-// Finds out when the oldest unfinished record of a share partition was written. It reads one batch
-// header when that record has changed, and never waits. It belongs to the share partition's
-// reactor.
+// Finds out since when the oldest unfinished record of a share partition has been due. It reads one
+// batch header when that record has changed, or the batch if it may have delays, and never waits.
+// It belongs to the share partition's reactor.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,8 @@ namespace broker::share {
 
 class BacklogAge {
  public:
-  BacklogAge(tier::RemoteReader* remote, io::Executor& home) : reader_(remote, home, [] {}) {}
+  BacklogAge(tier::RemoteReader* remote, io::Executor& home, BatchCache& cache)
+      : reader_(remote, home, [] {}), cache_(cache) {}
 
   // If the log cannot be read at once, the last result stays, and a later call goes on.
   void update(const Window& window, const LogSource& log);
@@ -22,14 +23,16 @@ class BacklogAge {
   std::optional<std::int64_t> age_ms(base::WallMs now_ms) const;
 
  private:
-  void search(const ReadAnswer& answer);
+  void search(const PartitionId& partition, const ReadAnswer& answer);
 
   tier::TieredReader reader_;
+  BatchCache& cache_;
+  std::int32_t delay_max_ms_ = 0;
   std::optional<base::Offset> oldest_;
   base::Offset next_;  // The log has nothing to deliver from `oldest_` to here.
   bool is_found_ = false;
   bool has_backlog_ = false;
-  std::optional<base::WallMs> written_ms_;
+  std::optional<base::WallMs> due_ms_;
 };
 
 }  // namespace broker::share

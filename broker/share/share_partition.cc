@@ -14,6 +14,8 @@ namespace {
 constexpr std::chrono::seconds kStateTrustedFor{1};
 // Without requests, this is how soon the age of a backlog follows a reset or a deletion.
 constexpr std::chrono::seconds kBacklogTrustedFor{30};
+// Only the window knows how many records were removed, and somebody has to be able to look that up.
+constexpr std::chrono::hours kIdleAfterRemovalMax{24};
 
 }  // namespace
 
@@ -24,7 +26,7 @@ SharePartition::SharePartition(Node& node, io::Executor& home, Stats& stats, Bat
       home_(home),
       stats_(stats),
       dropped_(std::move(dropped)),
-      age_(node.remote_reader, home),
+      age_(node.remote_reader, home, cache),
       timer_([this] { schedule(); }) {
   share_state::Key key{group, partition->topic_id(), partition->index()};
   log_ = std::make_shared<LogSource>(std::move(partition), node.remote_reader, home, cache,
@@ -149,6 +151,16 @@ Description SharePartition::describe(bool omits_ranges) {
   return out;
 }
 
+// Without requests, markers and aborted records would stay in the lag and later count as removed,
+// and a delayed record would hide the age of those behind it. A link sets the position in a mirror.
+void SharePartition::pass_undeliverable() {
+  if (age_.has_backlog() && state_->config()->delivery_delay_max_ms == 0) return;
+  if (!may_offer() || partition()->is_mirror() || state_->window()->next_offset() == passed_to_)
+    return;
+  const auto found = find({.records = 1, .is_strict = true});
+  if (!found || !found->records.empty()) passed_to_ = state_->window()->next_offset();
+}
+
 bool SharePartition::sweep(bool is_in_use) {
   if (node_.partitions->snapshot()->find(partition()->topic_id(), partition()->index()) !=
       partition()) {
@@ -160,15 +172,17 @@ bool SharePartition::sweep(bool is_in_use) {
   const bool needs_check =
       (swept_at < sessionless_until_ && !waiters_.empty()) || is_blocked_by_dead_letters();
   const base::Duration trusted_for = needs_check ? kStateTrustedFor : kBacklogTrustedFor;
-  if ((needs_check || age_.has_backlog()) && state_->is_loaded() &&
+  Window* window = state_->window();
+  const bool has_removed = window != nullptr && window->removed_count() > 0;
+  if ((needs_check || age_.has_backlog() || has_removed) && state_->is_loaded() &&
       swept_at - state_->confirmed_at() > trusted_for) {
     state_->check();
   }
-  Window* window = state_->window();
   if (window != nullptr) age_.update(*window, *log_);
-  const bool is_idle =
-      !is_in_use &&
-      swept_at - used_at_ >= (age_.has_backlog() ? limits::kIdleWithBacklogMax : limits::kIdleMax);
+  if (!is_in_use) pass_undeliverable();
+  base::Duration idle_max = age_.has_backlog() ? limits::kIdleWithBacklogMax : limits::kIdleMax;
+  if (has_removed) idle_max = kIdleAfterRemovalMax;
+  const bool is_idle = !is_in_use && swept_at - used_at_ >= idle_max;
   if (window != nullptr && is_idle) window->store_sent_counts();
   if (window != nullptr && (window->has_changes() || (may_offer() && !waiters_.empty())))
     schedule();

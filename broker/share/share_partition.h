@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <list>
 #include <memory>
+#include <optional>
 
 #include "broker/share/backlog_age.h"
 #include "broker/share/dead_letter_feed.h"
@@ -66,6 +67,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
  private:
   void run();
   void run_dead_letters(Window& window);
+  void pass_undeliverable();
 
   Node& node_;
   io::Executor& home_;
@@ -81,6 +83,7 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   bool is_scheduled_ = false;
   bool has_news_ = false;   // Every waiter has to look again.
   bool is_paused_ = false;  // The last find() ended early, for the disk or for other work.
+  std::optional<base::Offset> passed_to_;  // pass_undeliverable() can get no further from here.
   base::Instant used_at_{};
   base::Instant sessionless_until_{};  // A request without a session may wait until then.
   io::TaskScope scope_;

@@ -3,15 +3,17 @@
 import functools
 import time
 
+from harness import deps
 from harness.checks import check, equal
 from harness.cluster import Cluster, Commands
 from harness.node import MoldauNode
 from harness.suite import Suite
 from harness.wait import until, until_equal
 
-from gateway.records_client import WITHIN, new_topic
+from gateway.records_client import WITHIN, new_topic, run_script
 from gateway.stack import Stack, running
-from gateway.test_queues import Queue, new_queue
+from gateway.test_dead_letters import TRANSACTIONS
+from gateway.test_queues import Queue, described, new_queue
 
 
 def single_records(stack: Stack) -> None:
@@ -46,6 +48,37 @@ def compacted(stack: Stack) -> None:
     node.stop()
 
 
+def markers(stack: Stack) -> None:
+    """The worker stops after the last job, which two markers and an aborted record follow."""
+    topic, queue = new_queue(stack.gateway, stack.commands, "queue-markers", 1, "share.isolation.level=read_committed")
+    run_script(deps.python(), TRANSACTIONS, stack.node.bootstrap, topic.name, "commit", "abort")
+    queue.settle("acknowledge", *queue.take(1))
+
+    def end_and_lag() -> list[int]:
+        return [described(stack.commands, queue.group)["partitions"][0][name] for name in ("log_end_offset", "lag")]
+
+    until_equal("the end and the lag", WITHIN, end_and_lag, [4, 0], every=0.1)
+    stack.commands.run("topic", "delete-records", topic.name, "--before", "4", "--yes")
+    equal(described(stack.commands, queue.group)["partitions"][0]["in_flight"]["removed"], 0, "the removed records")
+
+
+def delayed_ages(stack: Stack) -> None:
+    """Two jobs were sent five hours ago with delays of nine and of three hours, and no worker has asked since."""
+    hour = 3_600_000
+    topic, queue = new_queue(stack.gateway, stack.commands, "queue-ages", 1,
+                             f"moldau.share.delivery.delay.max.ms={9 * hour}")
+    queue.receive()
+    sent = int(time.time()) * 1000 - 5 * hour
+    topic.add(*({"value": "job", "timestamp": sent, "headers": {"moldau-delay-ms": str(n * hour)}} for n in (9, 3)))
+
+    def age_in_hours() -> int:
+        return int(described(stack.commands, queue.group)["partitions"][0]["in_flight"]["oldest_age_ms"] or 0) // hour
+
+    until_equal("the age", WITHIN, age_in_hours, 2, every=0.1)
+    stack.commands.run("config", "set", "group", queue.group, "moldau.share.delivery.delay.max.ms=0")
+    equal(len(queue.take(2)), 2, "the records once the group ignores delays")
+
+
 def without_workers(stack: Stack) -> None:
     """No worker ever asks. Each broker leads one partition, and only one coordinates the group."""
     cluster = Cluster(stack.new_folder(), stack.binaries, brokers=3, controllers=1)
@@ -76,7 +109,8 @@ def without_workers(stack: Stack) -> None:
 def run_queue_leaders(suite: Suite, stack: Stack) -> None:
     if stack.is_kafka:
         return
-    tests = [("a receive does not fetch a whole batch", single_records), ("gaps are passed at once", compacted)]
+    tests = [("a receive does not fetch a whole batch", single_records), ("gaps are passed at once", compacted),
+             ("markers do not count as removed records", markers), ("an age begins after the delay", delayed_ages)]
     if stack.long:
         tests += [("a group without workers has its age and its removed records", without_workers)]
     for name, test in tests:
