@@ -18,6 +18,13 @@ Error truncated_below(const std::string& topic, std::int32_t partition, std::int
           .retriable = false};
 }
 
+// A leader passes lost records at the start of its log without an error, even if none follow them.
+bool is_out_of_range(const wire::FetchResponse::PartitionData& data, std::int64_t offset) {
+  return data.error_code == wire::ErrorCode::kOffsetOutOfRange ||
+         (data.error_code == wire::ErrorCode::kNone && data.records.bytes.empty() &&
+          offset < data.log_start_offset);
+}
+
 }  // namespace
 
 void Fetcher::assign(const TopicInfo& topic, std::int32_t partition, Range range) {
@@ -245,11 +252,11 @@ Try<void> Fetcher::read_response(std::int32_t leader, const Pending& pending, Re
       if (partition == topic->partitions.end() || partition->is_done) continue;
       is_healthy = is_healthy && data.error_code == wire::ErrorCode::kNone;
       Try<void> good;
-      if (data.error_code == wire::ErrorCode::kNone) {
-        good = read_records(*topic, *partition, data, reading);
-      } else if (data.error_code == wire::ErrorCode::kOffsetOutOfRange) {
+      if (is_out_of_range(data, partition->range.next)) {
         partition->needs_bounds = true;
         partition->range.leader_epoch = -1;
+      } else if (data.error_code == wire::ErrorCode::kNone) {
+        good = read_records(*topic, *partition, data, reading);
       } else {
         good =
             tolerate(refusal(partition_name(topic->info.name, partition->index), data.error_code));

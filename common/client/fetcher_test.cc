@@ -23,6 +23,7 @@ class FetcherTest : public TestCluster {
         wire::FetchResponse::PartitionData data{.high_watermark = high_watermark,
                                                 .records = wire::Records::of(batch)};
         if (offset < 10 || offset > 13) data = {.error_code = Code::kOffsetOutOfRange};
+        if (offset < 10 && has_lost_start) data = {.high_watermark = 10, .log_start_offset = 10};
         if (is_truncated && request.topics.at(0).partitions.at(0).last_fetched_epoch == 3 &&
             offset > 11)
           data = {.diverging_epoch = {.epoch = 3, .end_offset = 11}};
@@ -57,6 +58,7 @@ class FetcherTest : public TestCluster {
   std::int64_t high_watermark = 13;
   std::int32_t leader_epoch = 3;
   bool is_truncated = false;
+  bool has_lost_start = false;
   std::vector<std::string> warnings;
   Fetcher fetcher{kafka(),
                   {.response_timeout = std::chrono::seconds(2)},
@@ -81,6 +83,15 @@ TEST_F(FetcherTest, HandlesOffsetsOutOfRange) {
   fetcher.clear();
   fetcher.assign(topic().value(), 0, {.next = 14});
   EXPECT_EQ(read(1).error().what, "partition t-0: offset 14 is beyond the end of the log");
+}
+
+// Goal: a range ends if all its records are lost. Method: only the log start offset shows that.
+TEST_F(FetcherTest, PassesLostRecordsThatNoneFollow) {
+  has_lost_start = true;
+  fetcher.assign(topic().value(), 0, {.next = 4, .end = 10});
+  EXPECT_EQ(read(1).value(), Read{});
+  EXPECT_TRUE(fetcher.finished());
+  EXPECT_EQ(warnings.size(), 1U);
 }
 
 // Goal: records that have replaced those that were read are not skipped.
