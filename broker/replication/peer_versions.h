@@ -18,21 +18,21 @@ struct PeerVersion {
   std::int16_t level;
 };
 inline constexpr PeerVersion kPeerVersions[] = {
-    {.key = 0, .version = 13, .level = 8},     // Produce, for dead letters
-    {.key = 1, .version = 17, .level = 1},     // Fetch
-    {.key = 2, .version = 10, .level = 1},     // ListOffsets: every release serves it
-    {.key = 18, .version = 0, .level = 1},     // ApiVersions
-    {.key = 23, .version = 4, .level = 1},     // OffsetForLeaderEpoch: every release serves it
-    {.key = 24, .version = 5, .level = 1},     // AddPartitionsToTxn
-    {.key = 27, .version = 2, .level = 1},     // WriteTxnMarkers
-    {.key = 83, .version = 0, .level = 8},     // InitializeShareGroupState
-    {.key = 84, .version = 0, .level = 8},     // ReadShareGroupState
-    {.key = 85, .version = 1, .level = 8},     // WriteShareGroupState
-    {.key = 86, .version = 0, .level = 8},     // DeleteShareGroupState
-    {.key = 87, .version = 1, .level = 8},     // ReadShareGroupStateSummary
-    {.key = 20001, .version = 0, .level = 2},  // MoldauRelocate
+    {.key = 0, .version = 13, .level = 8},      // Produce, for dead letters
+    {.key = 1, .version = 17, .level = 1},      // Fetch
+    {.key = 2, .version = 10, .level = 1},      // ListOffsets: every release serves it
+    {.key = 18, .version = 0, .level = 1},      // ApiVersions
+    {.key = 23, .version = 4, .level = 1},      // OffsetForLeaderEpoch: every release serves it
+    {.key = 24, .version = 5, .level = 1},      // AddPartitionsToTxn
+    {.key = 27, .version = 2, .level = 1},      // WriteTxnMarkers
+    {.key = 83, .version = 0, .level = 8},      // InitializeShareGroupState
+    {.key = 84, .version = 0, .level = 8},      // ReadShareGroupState
+    {.key = 85, .version = 1, .level = 8},      // WriteShareGroupState
+    {.key = 86, .version = 0, .level = 8},      // DeleteShareGroupState
+    {.key = 87, .version = 1, .level = 8},      // ReadShareGroupStateSummary
+    {.key = 20001, .version = 0, .level = 2},   // MoldauRelocate
     {.key = 20004, .version = 0, .level = 11},  // MoldauShareDescribe
-    {.key = 20006, .version = 0, .level = 9},  // MoldauLogBase
+    {.key = 20006, .version = 0, .level = 9},   // MoldauLogBase
 };
 // Moldau's own APIs are not advertised. The feature version says whether peers have them.
 inline constexpr std::int16_t kFirstOwnKey = 20'000;
