@@ -61,6 +61,14 @@ void TxnCoordinators::on_change(const meta::ImagePtr& before, const meta::ImageP
                                 const meta::Delta& delta) {
   shards_->on_change(before, after, delta);
   hanging_->start();
+  const bool has_takeover = std::ranges::any_of(delta.topics, [](const auto& each) {
+    const auto& topic = each.second;
+    return topic.before && topic.after && !topic.before->is_mirror() && topic.after->is_mirror();
+  });
+  if (!has_takeover) return;
+  for (const auto& shard : *shards_->all()) {
+    if (shard != nullptr) shard->on_takeover();
+  }
 }
 
 void TxnCoordinators::stop() {

@@ -167,6 +167,7 @@ void TxnShard::begin(txn::Output& out) {
         self->take(std::move(written));
       });
   core()->finish_replay(executor_.now(), node_.clock.wall_ms(), out);
+  abort_in_reversed_topics(out);
   // A log from another cluster has producer IDs that this cluster must not hand out again.
   base::ProducerId largest(-1);
   const std::int64_t next = node_.image()->next_producer_id();
@@ -182,7 +183,31 @@ void TxnShard::committed(txn::AppendNumber number, txn::Output& out) {
   core()->on_committed(number, out);
 }
 
-void TxnShard::step(txn::Output& out) { core()->step(executor_.now(), node_.clock.wall_ms(), out); }
+void TxnShard::step(txn::Output& out) {
+  core()->step(executor_.now(), node_.clock.wall_ms(), out);
+  abort_in_reversed_topics(out);
+}
+
+void TxnShard::on_takeover() {
+  executor_.post([self = self()] {
+    if (self->state() != State::kServing) return;
+    txn::Output out;
+    self->abort_in_reversed_topics(out);
+    self->take(std::move(out));
+  });
+}
+
+// A reversal discards or aborts the records of open transactions, so their offsets must never be
+// committed. A mirror that was a topic of this cluster has no time of creation.
+void TxnShard::abort_in_reversed_topics(txn::Output& out) {
+  const auto image = node_.image();
+  if (image->links()->empty()) return;
+  const auto is_reversed = [&](const txn::TopicPartition& at) {
+    const meta::Topic* topic = image->topic(at.topic);
+    return topic != nullptr && topic->is_mirror() && topic->mirror->created_ms == 0;
+  };
+  core()->abort_those_in(is_reversed, node_.clock.wall_ms(), out);
+}
 
 void TxnShard::carry_out(txn::Output& out) {
   for (const txn::Reply& reply : out.reply) {

@@ -39,6 +39,8 @@ class TxnShard final : public Shard<TxnKind> {
   ~TxnShard() override;
 
   void ask(TxnRequest request, io::Executor& back, TxnDone done);
+  // A reverse link has turned topics into mirrors. Any thread may call this.
+  void on_takeover();
 
   // Any thread may call this.
   void add_to(TxnCoordinators::Totals& totals) const;
@@ -62,6 +64,7 @@ class TxnShard final : public Shard<TxnKind> {
   void end_checks(const std::string& id, const txn::Producer& producer,
                   const std::vector<CheckResult>& results);
   void ask_for_id();
+  void abort_in_reversed_topics(txn::Output& out);
   txn::Config core_config() const;
 
   Reactor& reactor_;

@@ -1,6 +1,8 @@
 // AddPartitionsToTxn, its verification, and EndTxn in both versions of the protocol.
 #include <gtest/gtest.h>
 
+#include <map>
+#include <string>
 #include <tuple>
 
 #include "broker/txn/test_bench.h"
@@ -32,6 +34,24 @@ TEST(End, CommitsInVersionOne) {
   EXPECT_EQ(bench.end("x", owner, false).error, ErrorCode::kInvalidTxnState);
   EXPECT_EQ(bench.verify("x", owner, 1), ErrorCode::kTransactionAbortable);
   EXPECT_TRUE(bench.find("x")->is(State::kCompleteCommit));
+}
+
+TEST(End, AbortsOnlyUndecidedTransactionsInSelectedPartitions) {
+  Bench bench;
+  std::map<std::string, Producer> owners;
+  for (const std::string id : {"open", "decided", "elsewhere"}) {
+    owners[id] = bench.init(id).producer;
+    ASSERT_EQ(bench.add(id, owners[id], id == "elsewhere" ? 1 : 0), ErrorCode::kNone);
+  }
+  ASSERT_EQ(bench.end("decided", owners["decided"], true).error, ErrorCode::kNone);
+  Output out;
+  bench.shard->abort_those_in([](const TopicPartition& at) { return at.partition == 0; },
+                              bench.wall(), out);
+  bench.take(std::move(out));
+  bench.write_markers();
+  EXPECT_TRUE(bench.find("decided")->is(State::kCompleteCommit));
+  EXPECT_EQ(bench.end("open", owners["open"], true).error, ErrorCode::kProducerFenced);
+  EXPECT_EQ(bench.end("elsewhere", owners["elsewhere"], true).error, ErrorCode::kNone);
 }
 
 // Goal: in version 2 every transaction has an epoch of its own; a late EndTxn can only hit its own

@@ -1,12 +1,13 @@
 """What each kind of producer gets from a mirror, with and without forwarding."""
 
+import contextlib
 import struct
 from typing import Any
 
-from confluent_kafka import KafkaError, Producer
+from confluent_kafka import KafkaError, KafkaException, Producer
 
 from harness import wire
-from harness.checks import check, equal
+from harness.checks import Failed, check, equal
 from harness.link import TIMEOUT, Sites, batches, connect, end_offsets
 from harness.suite import Suite
 from harness.wait import until, until_equal
@@ -95,6 +96,25 @@ def early_producers_go_on(sites: Sites) -> None:
     until_equal("the committed records", TIMEOUT, lambda: len(read_all(target.bootstrap, ["orders"])), 13)
 
 
+def reversal_aborts_open_transactions(sites: Sites) -> None:
+    east, west = (node.bootstrap for node in two_nodes(sites))
+    create_topic(sites, east, "invoices", 1)
+    job = Transactor("job", east, ["invoices"], "job")
+    job.begin()
+    link = mirror_all(sites, east, west)
+    link.await_same_logs(east, ["invoices"])
+    link.run("failover", "--yes")
+    link.run("delete", "--yes")
+    back = sites.link(east, "back")
+    back.run("reverse", "--source", west, "--yes")
+    await_caught_up(back)
+    back.run("promote", "--yes")
+    with contextlib.suppress(KafkaException):
+        job.producer.commit_transaction(TIMEOUT)
+        raise Failed("a transaction was committed without its records")
+    equal(read_all(east, ["invoices"]), [], "the committed records")
+
+
 def new_topics_are_not_split(sites: Sites) -> None:
     """The pause stands for the time until the link's next pass."""
     source, target = two_nodes(sites)
@@ -147,4 +167,6 @@ def run_producers(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {"producers: a mirror refuses or forwards each kind of write": answer_producers,
                              "producers: those from before the link need no restart": early_producers_go_on,
                              "producers: a new topic of the source is not created twice": new_topics_are_not_split})
-    run_tests(suite, sites, {"producers: a promotion causes no error": promote_under_load}, long=True)
+    run_tests(suite, sites, {"producers: a promotion causes no error": promote_under_load,
+                             "producers: a reversal aborts open transactions": reversal_aborts_open_transactions},
+              long=True)
