@@ -208,8 +208,10 @@ void ProducerStates::apply_data(Slot& slot, const record::BatchView& batch) {
     entry.begin_epoch(batch.producer_epoch());
     entry.coordinator_epoch = -1;
   }
-  // In a promoted topic, another producer with the same ID and epoch may begin at sequence 0.
-  const bool begins_again = batch.base_sequence() == 0 && !follows(entry.last_sequence(), 0);
+  // In a promoted topic, another producer with the same ID and epoch may use earlier sequences.
+  const bool begins_again =
+      batch.has_sequence() && !entry.batches().empty() &&
+      (batch.base_sequence() == entry.last_sequence() || !is_beyond(entry, batch));
   if (entry.producer_epoch != batch.producer_epoch() || begins_again)
     entry.begin_epoch(batch.producer_epoch());
   // Compaction has removed batches, and perhaps their marker.

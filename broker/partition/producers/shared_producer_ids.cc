@@ -25,14 +25,12 @@ ProducerVerdict check_producer_batch(const LockedPartition& locked, const record
     return verdict;
   // The entry may be the producer's own after all, if its records have been deleted.
   if (verdict.kind == kDuplicate && !batch.is_transactional() &&
+      verdict.duplicate.last_offset < locked.log->start_offset() &&
       verdict.duplicate.timestamp == batch.max_timestamp())
     return verdict;
-  // The coordinator verifies the first batch of a transaction, and so fences old epochs.
-  if (batch.is_control() || batch.base_sequence() == 0) return {};
-  return {.kind = kRefused,
-          .gap = true,
-          .error = wire::ErrorCode::kOutOfOrderSequenceNumber,
-          .message = "This is not the producer's first batch since the topic was promoted."};
+  // The producer counts as unknown. After a failback, it continues with any sequence. The
+  // coordinator verifies the first batch of a transaction, and so fences old epochs.
+  return {.gap = !batch.is_control() && batch.base_sequence() > 0};
 }
 
 ProducerVerdict check_producer_marker(const LockedPartition& locked, base::ProducerId id,

@@ -19,7 +19,7 @@ class SharedProducerIds : public ::testing::TestWithParam<std::int16_t> {
     replicas.role.is_mirror = true;
     replicas.role.set.leader_epoch = base::LeaderEpoch(100);
     replicas.announce();
-    copy(test::batch_bytes({.epoch = 3, .transactional = is_transactional, .timestamp = 5}));
+    copy(test::batch_bytes({.epoch = 3, .transactional = is_transactional}));
     if (is_transactional) copy(test::marker_bytes(1, 3, true, 1, 70));
     replicas.role.is_mirror = false;
     replicas.elect(1);
@@ -55,9 +55,14 @@ class SharedProducerIds : public ::testing::TestWithParam<std::int16_t> {
 
 TEST_P(SharedProducerIds, StoreEachBatchOnce) {
   promote(false);
-  EXPECT_EQ(write(2, false), kOutOfOrderSequenceNumber);
   for (const int sequence : {0, 1, 0, 1}) EXPECT_EQ(write(sequence, false), kNone);
   EXPECT_EQ(leader().bounds().end, base::Offset(3));
+}
+
+TEST_P(SharedProducerIds, ContinueTheirSequencesAfterAFailback) {
+  promote(false);
+  EXPECT_EQ(write(7, false), kNone);
+  EXPECT_EQ(write(9, false), kOutOfOrderSequenceNumber);
 }
 
 TEST_P(SharedProducerIds, CommitTransactionsAndRefuseLateMarkers) {
