@@ -62,7 +62,9 @@ io::Task<void> ask_source_for_names(Node& node, const meta::Link& link,
       co_return;
     }
   }
-  if (pending.creation == Creation::kExplicit || !link.forward_writes) co_return;
+  if (pending.creation == Creation::kExplicit || !link.forward_writes ||
+      is_promoted_link(link, *node.image()))
+    co_return;
   node.diag.warn("link", "a topic is not created automatically while the source does not answer",
                  {{"link", link.name}, {"topic", *question.topics->front().name}});
   for (const auto& topic : *question.topics) {
@@ -101,7 +103,7 @@ io::Task<void> ask_sources_then_create(Node& node, PendingCreation pending) {
   const auto image = node.image();
   for (const auto& [name, link] : *image->links()) {
     auto question = selected_new_topics(link, *image, pending.request);
-    if (!question.topics->empty() && !is_promoted_link(link, *image))
+    if (!question.topics->empty())
       co_await ask_source_for_names(node, link, std::move(question), pending);
   }
   create_other_topics(node, std::move(pending));
