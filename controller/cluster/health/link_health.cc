@@ -25,6 +25,8 @@ std::optional<std::string> why_mirror_stands(const proto::MirrorPartitionStatus&
   // A link may be paused because its source is down for maintenance.
   if (is_paused && (status.problem() == Status::NONE || status.problem() == Status::UNAVAILABLE))
     return std::nullopt;
+  // Deleting a topic is routine, and leaves nothing to copy.
+  if (status.problem() == Status::DELETED) return std::nullopt;
   if (status.problem() != Status::NONE) return status.message();
   if (status.report_age_ms() < 0 ||
       std::chrono::milliseconds(status.report_age_ms()) > kReportIsRecentFor) {
