@@ -40,12 +40,18 @@ void PromotionLookup::run(Reactor& reactor, const meta::Image& image,
   for (auto& [leader, query] : round->by_leader) {
     ++round->missing;
     query.high_watermarks.replica_id = query.epoch_ends.replica_id = node_.broker_id.value();
+    query.log_starts.replica_id = node_.broker_id.value();
     query.high_watermarks.timeout_ms = kHighWatermarkWaitMs;
     // A peer answers these in their order.
     peers_.call<wire::ListOffsetsResponse>(
         reactor, leader, query.high_watermarks,
         [round, &query](const wire::ListOffsetsResponse* response, const io::IoError&) {
           if (response != nullptr) query.on_high_watermarks(*response);
+        });
+    peers_.call<wire::ListOffsetsResponse>(
+        reactor, leader, query.log_starts,
+        [round, &query](const wire::ListOffsetsResponse* response, const io::IoError&) {
+          if (response != nullptr) query.on_log_starts(*response);
         });
     peers_.call<wire::OffsetForLeaderEpochResponse>(
         reactor, leader, query.epoch_ends,

@@ -8,6 +8,7 @@
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "broker/link/promotion_lookup.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/replication/epoch_check.h"
 #include "common/meta/topic_name.h"
 #include "common/wire/msg/offset_fetch_request.h"
@@ -169,15 +170,37 @@ void put(const Asked& asked, const GroupAnswer& answer, ResponseGroup& to) {
   }
 }
 
+// With an offset below the log's start, auto.offset.reset could skip the records that are left. The
+// consumer no longer notices the deleted ones, so they are reported when it asks for its
+// partitions.
+void raise_to_log_start(Node& node, const Asked& asked, std::int64_t start,
+                        group::FetchedOffset& held) {
+  if (held.offset >= start ||
+      !may_be_held(*node.image(), {held.at.topic, held.at.partition}, held.leader_epoch))
+    return;
+  held.offset = start;
+  held.leader_epoch = -1;
+  if (!asked.require_stable || !asked.request.topics) return;
+  node.loss_reports->record(
+      {.kind = meta::LossKind::kApplication,
+       .application = asked.request.group_id,
+       .message = "The records of " + held.at.topic +
+                  " at an offset that a link has copied for this group are deleted, so their "
+                  "results may be missing. The group goes on at the first record that is left."});
+}
+
 // An offset whose limit is unknown is refused with an error at which consumers ask again. Tools
 // that list all offsets without requiring stable ones get the stored one.
-void limit_to_promotions(const Asked& asked, const std::set<client::TopicPartition>& looked_up,
+void limit_to_promotions(Node& node, const Asked& asked,
+                         const std::set<client::TopicPartition>& looked_up,
                          const PromotionOffsets& limits, group::FetchedOffsets& fetched) {
   for (group::FetchedOffset& each : fetched.partitions) {
     const client::TopicPartition partition{each.at.topic, each.at.partition};
     if (!each.is_followed || !looked_up.contains(partition)) continue;
     if (const auto limit = limits.find(partition); limit != limits.end()) {
-      each.offset = std::min(each.offset, limit->second);
+      each.offset = std::min(each.offset, limit->second.promotion);
+      if (asked.require_stable || asked.request.topics)
+        raise_to_log_start(node, asked, limit->second.log_start, each);
     } else if (asked.require_stable) {
       each = {.at = each.at, .topic_id = each.topic_id, .error = ErrorCode::kUnstableOffsetCommit};
     } else if (asked.request.topics) {
@@ -208,19 +231,22 @@ struct Pending : std::enable_shared_from_this<Pending> {
     std::set<client::TopicPartition> needed;
     for (const auto& [place, group] : followed) {
       for (const auto& each : std::get<group::FetchedOffsets>(*group.second).partitions) {
-        if (each.is_followed && needs_promotion_offset(*image, {each.at.topic, each.at.partition}))
-          needed.emplace(each.at.topic, each.at.partition);
+        const client::TopicPartition at{each.at.topic, each.at.partition};
+        if (each.is_followed &&
+            (needs_promotion_offset(*image, at) || may_be_held(*image, at, each.leader_epoch)))
+          needed.insert(at);
       }
     }
-    node.promotions->run(
-        reactor, *image, needed, [self = shared_from_this(), needed](auto& limits) {
-          for (auto& [place, group] : self->followed) {
-            auto& [asked, answer] = group;
-            limit_to_promotions(asked, needed, limits, std::get<group::FetchedOffsets>(*answer));
-            put(asked, answer, self->response.groups[place]);
-          }
-          self->send();
-        });
+    node.promotions->run(reactor, *image, needed,
+                         [self = shared_from_this(), needed](auto& limits) {
+                           for (auto& [place, group] : self->followed) {
+                             auto& [asked, answer] = group;
+                             limit_to_promotions(self->node, asked, needed, limits,
+                                                 std::get<group::FetchedOffsets>(*answer));
+                             put(asked, answer, self->response.groups[place]);
+                           }
+                           self->send();
+                         });
   }
 
   void send() { reply(reply.version() >= kBatchSince ? response : flattened(response)); }

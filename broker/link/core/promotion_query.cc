@@ -1,7 +1,5 @@
 #include "broker/link/core/promotion_query.h"
 
-#include <limits>
-
 #include "common/base/mutant.h"
 
 namespace broker {
@@ -25,8 +23,17 @@ bool needs_promotion_offset(const meta::Image& image, const NamedPartition& part
   return false;
 }
 
+bool may_be_held(const meta::Image& image, const NamedPartition& partition,
+                 std::int32_t leader_epoch) {
+  if (image.partition(partition.first, partition.second) == nullptr) return false;
+  const auto& mirror = image.topic(partition.first)->mirror;
+  if (!mirror || !mirror->is_promoted() || MUTANT("link-trusts-stored-offsets")) return false;
+  return mirror->state == meta::MirrorState::kFailedOver || leader_epoch < 0;
+}
+
 void PromotionQuery::add(const meta::Topic& topic, std::int32_t index) {
   constexpr std::int64_t kLatestTimestamp = -1;
+  constexpr std::int64_t kEarliestTimestamp = -2;
   if (!topic.mirror) return;
   const std::int32_t epoch = topic.partitions[static_cast<std::size_t>(index)].leader_epoch.value();
   const std::int32_t last_copied = topic.mirror->promoted_epoch.value() - 1;
@@ -42,6 +49,17 @@ void PromotionQuery::add(const meta::Topic& topic, std::int32_t index) {
                                     .partitions = {{.partition_index = index,
                                                     .current_leader_epoch = epoch,
                                                     .timestamp = kLatestTimestamp}}});
+  log_starts.topics.push_back(high_watermarks.topics.back());
+  log_starts.topics.back().partitions.back().timestamp = kEarliestTimestamp;
+}
+
+void PromotionQuery::on_log_starts(const wire::ListOffsetsResponse& response) {
+  for (const auto& topic : response.topics) {
+    for (const auto& each : topic.partitions) {
+      if (each.error_code == wire::ErrorCode::kNone)
+        starts_[{topic.name, each.partition_index}] = each.offset;
+    }
+  }
 }
 
 void PromotionQuery::on_high_watermarks(const wire::ListOffsetsResponse& response) {
@@ -59,9 +77,10 @@ PromotionOffsets PromotionQuery::offsets(const wire::OffsetForLeaderEpochRespons
     for (const auto& each : topic.partitions) {
       if (each.error_code != wire::ErrorCode::kNone) continue;
       const NamedPartition partition{topic.topic, each.partition};
-      if (mirrors_.contains(partition)) known[partition] = std::numeric_limits<std::int64_t>::max();
+      if (mirrors_.contains(partition)) known[partition] = {};
       if (committed_.contains(partition) && each.end_offset >= 0)
-        known[partition] = each.end_offset;
+        known[partition] = {starts_.contains(partition) ? starts_.at(partition) : 0,
+                            each.end_offset};
     }
   }
   return known;

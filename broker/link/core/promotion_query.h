@@ -19,27 +19,40 @@
 namespace broker {
 
 using NamedPartition = std::pair<std::string, std::int32_t>;
-// A partition that is still a mirror has the largest offset.
-using PromotionOffsets = std::map<NamedPartition, std::int64_t>;
+// A consumer gets an offset that a link has committed only within these bounds.
+struct FollowedBounds {
+  std::int64_t log_start = 0;
+  std::int64_t promotion = INT64_MAX;  // A partition that is still a mirror has the defaults.
+  friend bool operator==(const FollowedBounds&, const FollowedBounds&) = default;
+};
+using PromotionOffsets = std::map<NamedPartition, FollowedBounds>;
 
 // Returns whether an offset that a link has committed may lie beyond the promotion, now or after
 // the election that a partition without a leader may need. A planned promotion has checked the
 // offsets. The leader of a mirror is asked because it may know of a failover that the image lacks.
 bool needs_promotion_offset(const meta::Image& image, const NamedPartition& partition);
+// Returns whether such an offset of a former mirror may be older than the group's at the source.
+// Retention may then pass it although the group has kept up. After a planned promotion, that holds
+// only for those that the link has held back or lowered, which have no leader epoch.
+bool may_be_held(const meta::Image& image, const NamedPartition& partition,
+                 std::int32_t leader_epoch);
 
 class PromotionQuery {
  public:
   void add(const meta::Topic& topic, std::int32_t index);
   void on_high_watermarks(const wire::ListOffsetsResponse& response);
-  // Leaves out the partitions for which the leader has refused either question.
+  void on_log_starts(const wire::ListOffsetsResponse& response);
+  // Leaves out the partitions whose high watermark or promotion the leader has refused.
   PromotionOffsets offsets(const wire::OffsetForLeaderEpochResponse& response) const;
 
   wire::ListOffsetsRequest high_watermarks;
+  wire::ListOffsetsRequest log_starts;
   wire::OffsetForLeaderEpochRequest epoch_ends;
 
  private:
   std::set<NamedPartition> mirrors_;
   std::set<NamedPartition> committed_;
+  std::map<NamedPartition, std::int64_t> starts_;
 };
 
 }  // namespace broker

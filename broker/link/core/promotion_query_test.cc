@@ -57,10 +57,23 @@ TEST(PromotionQueries, WaitForTheHighWatermark) {
       .topics = {{"mirror", {{.end_offset = -1}}}, {"t", {{.end_offset = 10}}}}};
   query.on_high_watermarks(
       {.topics = {{"t", {{.error_code = wire::ErrorCode::kOffsetNotAvailable}}}}});
-  EXPECT_EQ(query.offsets(ends), (PromotionOffsets{{{"mirror", 0}, INT64_MAX}}));
+  EXPECT_EQ(query.offsets(ends), (PromotionOffsets{{{"mirror", 0}, {}}}));
   query.on_high_watermarks({.topics = {{"t", {{.offset = 50}}}}});
+  query.on_log_starts({.topics = {{"t", {{.offset = 4}}}}});
   ends.topics[0].partitions[0].error_code = wire::ErrorCode::kFencedLeaderEpoch;
-  EXPECT_EQ(query.offsets(ends), (PromotionOffsets{{{"t", 0}, 10}}));
+  EXPECT_EQ(query.offsets(ends), (PromotionOffsets{{{"t", 0}, {4, 10}}}));
+}
+
+// Goal: an offset that a planned promotion has copied exactly behaves as it did at the source.
+TEST(PromotionQueries, RaiseOnlyOffsetsThatMayBeHeld) {
+  TestLinkImage here;
+  here.add_topic("t", here.mirror("t"));
+  EXPECT_FALSE(may_be_held(*here.image, {"t", 0}, -1));
+  here.set_mirror("t", here.mirror("t", meta::MirrorState::kPromoted));
+  EXPECT_TRUE(may_be_held(*here.image, {"t", 0}, -1));
+  EXPECT_FALSE(may_be_held(*here.image, {"t", 0}, 3));
+  here.set_mirror("t", here.mirror("t", meta::MirrorState::kFailedOver));
+  EXPECT_TRUE(may_be_held(*here.image, {"t", 0}, 3));
 }
 
 }  // namespace
