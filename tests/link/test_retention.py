@@ -67,6 +67,14 @@ def skip_deleted_records(sites: Sites, from_kafka: bool = False) -> None:
     check("slow" in loss["message"], loss)
     link.until("the status counts the skip", lambda: link.json("status")["topics"][0]["skipped_offsets"] == 20)
     if sites.long:
+        sites.commands(b).run("loss", "acknowledge", "--all")
+        before = losses(sites, b)
+        target.stop()
+        write(a, ["unread"], 5, "again")
+        delete_all(sites, a, "unread")
+        target.start()
+        link.until("the next skip", lambda: end_offsets(b, "unread") == end_offsets(a, "unread"))
+        equal(losses(sites, b), before, "the losses after a skip that concerns only the abandoned group")
         await_verified(link)
         link.run("promote", "--yes")
 

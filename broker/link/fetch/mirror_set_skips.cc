@@ -44,6 +44,19 @@ std::optional<meta::Loss> loss_by_skip(const Partition& partition, OffsetRange s
   return unmirrored_loss(partition, {start, skipped.end}, std::move(message));
 }
 
+// A group below this offset had lost its place before the copy began, or in an acknowledged loss.
+std::int64_t known_loss_end(const meta::Mirror& mirror, std::int32_t partition,
+                            const std::vector<meta::Loss>& losses) {
+  const auto index = static_cast<std::size_t>(partition);
+  std::int64_t end = index < mirror.first_offsets.size() ? mirror.first_offsets[index] : 0;
+  for (const meta::Loss& each : losses) {
+    if (each.kind == meta::LossKind::kNotMirrored && each.is_acknowledged &&
+        each.end != meta::Loss::kUnknownEnd)
+      end = std::max(end, each.end.value());
+  }
+  return end;
+}
+
 }  // namespace
 
 // Later leaders recognize the loss by its offsets. Its message keeps an earlier one from covering
@@ -119,9 +132,12 @@ io::Task<void> MirrorSet::skip_gaps() {
                 read.error().what + ".");
       continue;
     }
+    auto& groups = readers.offsets[skip.asked.question.partition];
+    const std::int64_t known_end = known_loss_end(
+        item.mirror(), key.partition, node_.loss_reports->of(key.topic_id, key.partition));
+    std::erase_if(groups, [&](const auto& each) { return each.second < known_end; });
     scope_.spawn(record_and_skip(
-        skip, loss_by_skip(*item.partition, skip.offsets,
-                           readers.offsets[skip.asked.question.partition], read.has_value())));
+        skip, loss_by_skip(*item.partition, skip.offsets, groups, read.has_value())));
   }
 }
 
