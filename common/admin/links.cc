@@ -38,6 +38,8 @@ LinkState link_state(const LinkDescription& link, const LinkSummary& summary) {
   if (link.link().paused()) return LinkState::kPaused;
   if (has_errors || summary.partitions_with_problems > 0) return LinkState::kProblem;
   if (!is_listed) return LinkState::kStarting;
+  if (link.sync().are_offsets_held_for_good() && link.sync().offsets_delay_ms() > 0)
+    return LinkState::kCatchingUp;
   const bool has_groups = link.link().groups().empty() || groups_age_ms(link).has_value();
   return has_groups && std::ranges::all_of(link.topics(), is_caught_up) ? LinkState::kCaughtUp
                                                                         : LinkState::kCatchingUp;

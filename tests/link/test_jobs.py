@@ -11,6 +11,7 @@ from harness.process import run, start_together
 from harness.suite import Suite
 from link.clients import Reader, Transactor, commit, committed, read_all, write
 from link.steps import await_caught_up, create_topic, mirror_all, run_tests
+from link.test_retention import losses
 
 
 def start_sites(sites: Sites, from_kafka: bool) -> Any:
@@ -50,7 +51,8 @@ def promote_beside_a_job(from_kafka: bool, sites: Sites) -> None:
 
 
 def fail_over_in_parts(sites: Sites) -> None:
-    a, b = (node.bootstrap for node in start_sites(sites, False))
+    source, target = start_sites(sites, False)
+    a, b = source.bootstrap, target.bootstrap
     commit(a, "billing", "orders", [2])
     link = mirror_all(sites, a, b)
     await_caught_up(link)
@@ -59,9 +61,55 @@ def fail_over_in_parts(sites: Sites) -> None:
     commit(a, "billing", "orders", [8])
     await_hold(link, "invoices-0")
     link.run("status", "--wait", code=1)
+    link.until("the metric of the alert grows", lambda: target.metric("moldau_link_groups_age_seconds") > 4)
+    equal(link.json("status")["state"], "catching-up", "the state")
+    refused = link.json("promote", "--topics", "orders", "--yes", code=1)
+    equal((refused["topics"][0]["outcome"], refused["skipped_groups"]), ("refused", ["billing"]), "the promotion")
     check("billing" in link.run("failover", "--yes"), "the failover does not name the group")
     link.until("no group is followed", lambda: link.json("status", code=None)["group_count"] == 0)
     equal(committed(b, "billing", "orders")[0][0], 2, "the offset")
+    link.run("delete", "--yes")
+    sites.commands(b).run("topic", "delete-records", "orders", "--before", "4", "--yes")
+    read = Reader("billing", b, ["orders"], continues=True).start().stop_after(4)
+    equal([record.offset for record in read], [4, 5, 6, 7], "the records after retention has passed the offset")
+    equal([loss["application"] for loss in link.until("a loss", lambda: losses(sites, b))], ["billing"], "the losses")
+
+
+def abort_after_a_promotion(sites: Sites) -> None:
+    a, b = (node.bootstrap for node in start_sites(sites, False))
+    job = Transactor("invoice", a, ["invoices"], "other")
+    job.begin()
+    link = mirror_all(sites, a, b)
+    link.run("promote", "--topics", "invoices", "--yes", "--abort-transactions")
+    job.producer.abort_transaction(TIMEOUT)
+    job.begin()
+    job.producer.abort_transaction(TIMEOUT)
+    commit(a, "billing", "orders", [8])
+    link.run("promote", "--yes")
+    equal(committed(b, "billing", "orders")[0][0], 8, "the offset")
+
+
+def fail_over_twice(sites: Sites) -> None:
+    east, west = start_sites(sites, False)
+    a, b = east.bootstrap, west.bootstrap
+    commit(a, "billing", "orders", [2])
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("failover", "--yes")
+    link.run("delete", "--yes")
+    write(a, ["invoices"], 6)
+    commit(a, "billing", "orders", [8])
+    for part in "abcd":
+        write(b, ["invoices"], 1, part * 500_000)
+    commit(b, "billing", "orders", [6])
+    back = sites.link(a, "back")
+    back.run("reverse", "--source", b, "--groups", "*", "--throttle", "20KB", "--yes")
+    back.until("the offset is lowered", lambda: committed(a, "billing", "orders")[0][0] == 6)
+    west.kill()
+    check("the reversal has not caught up" in back.run("failover", "--yes"), "the failover does not warn")
+    back.run("delete", "--yes")
+    loss, = back.until("a loss", lambda: losses(sites, a))
+    check("moldau group seek" in loss["message"], loss)
 
 
 def work(sites: Sites, bootstrap: str, count: int) -> list[str]:
@@ -101,8 +149,31 @@ def move_a_queue(from_kafka: bool, sites: Sites) -> None:
     equal(work(sites, b, 1), ["0:8"], "the next job")
 
 
+def grow_a_queue(sites: Sites) -> None:
+    """The group here gives an added partition the start 0, and the source's position replaces that."""
+    a, b = (node.bootstrap for node in start_sites(sites, False))
+    seek_workers(sites, a, 8)
+    sites.commands(a).run("config", "set", "group", "workers", "share.isolation.level=read_committed")
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    sites.commands(a).run("topic", "alter", "orders", "-p", "2")
+    sites.commands(a).run("produce", "orders", "-p", "1", lines="a\nb\nc\n")
+    await_caught_up(link)
+    equal(work(sites, a, 2), ["1:0", "1:1"], "the jobs at the source")
+    link.run("promote", "--yes")
+    equal(work(sites, b, 1), ["1:2"], "the next job")
+    aborted = Transactor("aborted", b, ["orders"], "other")
+    aborted.begin()
+    aborted.producer.abort_transaction(TIMEOUT)
+    last, = write(b, ["orders"], 1)
+    equal(work(sites, b, 1), [f"{last.partition}:{last.offset}"], "the job after an aborted transaction")
+
+
 def run_jobs(suite: Suite, sites: Sites) -> None:
-    run_tests(suite, sites, {"jobs: offsets stop when the results are failed over": fail_over_in_parts}, long=True)
+    run_tests(suite, sites, {"jobs: offsets stop when the results are failed over": fail_over_in_parts,
+                             "jobs: a failover during a reversal is a loss": fail_over_twice,
+                             "jobs: aborted records at the source hold nothing back": abort_after_a_promotion,
+                             "jobs: a queue grows, and keeps its isolation level": grow_a_queue}, long=True)
     for name, from_kafka in ("Moldau", False), ("Apache Kafka", True):
         run_tests(suite, sites, {f"jobs: a queue moves from {name}": functools.partial(move_a_queue, from_kafka)},
                   long=from_kafka)

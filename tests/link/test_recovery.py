@@ -40,6 +40,7 @@ def fail_over_and_return(sites: Sites) -> None:
     kept = end_offsets(a, "orders")
     write(a, ["orders"], 50, "lost")
     commit(a, "ahead", "orders", end_offsets(a, "orders"))
+    commit(a, "new", "orders", kept)
     first.kill()
     second.start()
     link.run("failover", "--yes")
@@ -53,13 +54,14 @@ def fail_over_and_return(sites: Sites) -> None:
     preview = back.json("reverse", "--source", b, "--dry-run")["preview"]
     equal([(topic["name"], topic["reversed"], topic["discarded_records"]) for topic in preview["topics"]],
           [("orders", True, 50)], "what reversing would do")
-    back.run("reverse", "--source", b, "--groups", "*", "--yes")
+    back.run("reverse", "--source", b, "--groups", "*", "--exclude-groups", "ahead", "--yes")
     back.await_same_logs(b, ["orders"])
     size = sum(len(batch.data) for partition in (0, 1) for batch in batches(b, "orders", partition))
     copied = first.metric("moldau_link_mirrored_bytes_total")
     check(0 < copied < size / 10, f"the reverse link has copied {copied} of {size} bytes")
     back.until("the end of the reversal", lambda: not back.json("status")["settings"]["reverse"])
     equal([offset for offset, _ in committed(a, "ahead", "orders")], kept, "the offsets in lost records")
+    equal([offset for offset, _ in committed(a, "new", "orders")], [0, 0], "the offsets that the source lacks")
     back.run("promote", "--yes")
     written += write(a, ["orders"], 50, "home")
     read += Reader("shop", a, ["orders"], continues=True).start().stop_after(len(written) - len(read))

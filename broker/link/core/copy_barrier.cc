@@ -15,6 +15,8 @@ std::pair<OffsetHold::Cause, const char*> cause_of_hold(const CopyBarrier::Copy&
   if (!copy.end) return {kRecords, "whose mirror is not available"};
   if (*copy.end >= *wanted.offset) return {kTransaction, "which has an open transaction"};
   if (!copy.is_final) return {kRecords, "whose mirror is behind"};
+  if (copy.may_have_had_more)
+    return {kNoLongerCopied, "whose records at the source may be newer than its promotion"};
   return {kNoLongerCopied, "which has more records at the source and is no longer copied"};
 }
 
@@ -60,8 +62,8 @@ void CopyBarrier::explain(const Copies& copies) {
     if (!hold_.reason.empty() && cause <= hold_.cause) continue;
     hold_ = {cause, "Group offsets wait for " + partition.first + "-" +
                         std::to_string(partition.second) + ", " + clause +
-                        ". If this lasts, and no group writes its results there, exclude the topic "
-                        "from the link."};
+                        ". If this lasts, and no group writes its results there, add the topic to "
+                        "those that the link excludes."};
   }
   // Most transactions end before the next look, and a forced promotion should wait that long.
   if (hold_.cause == OffsetHold::Cause::kTransaction && awaited_look_ == last_look_)

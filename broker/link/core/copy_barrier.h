@@ -31,6 +31,7 @@ class CopyBarrier {
     std::optional<std::int64_t> end;  // Below this, the partition here has the source's records.
     std::int64_t stable_end = 0;      // Below this, it has the source's markers for them too.
     bool is_final = false;            // The topic is promoted or failed over.
+    bool may_have_had_more = false;  // Retention has passed the promotion, whose offset is unknown.
   };
   using Copies = std::map<Partition, Copy>;
 

@@ -77,6 +77,7 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
   const bool is_new =
       fingerprint(*sighting.here) != seen_ && fingerprint(*sighting.here) != attempted_;
   observe(sighting);
+  if (sighting.is_marked) is_own_ = true;  // Any commit of a member would have removed the mark.
   if (std::exchange(unclean_epoch_, sighting.unclean_epoch) != sighting.unclean_epoch &&
       !sighting.is_promoted)
     reached_ = -1;

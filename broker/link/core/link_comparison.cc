@@ -34,6 +34,12 @@ void compare_promoted_bounds(const std::string& partition, const PartitionBounds
             Basis::kCertain);
   }
   // Once retention has passed the promotion, this cluster no longer knows its offset.
+  if (bounds.mirror_start >= promoted_at && bounds.source_end <= promoted_at &&
+      bounds.source_start < bounds.source_end) {
+    suspect(found, {"offsets", partition,
+                    "The source has records that could not be compared, because this cluster has "
+                    "deleted all up to the promotion. They may be newer than that."});
+  }
   if (bounds.source_end < promoted_at && bounds.mirror_start < promoted_at)
     suspect(found, {"offsets", partition, "The source lacks records that were copied: " + offsets});
 }

@@ -15,7 +15,6 @@
 #include "common/wire/msg/describe_configs_response.h"
 #include "common/wire/msg/list_offsets_request.h"
 #include "common/wire/msg/list_offsets_response.h"
-#include "common/wire/msg/metadata_request.h"
 #include "common/wire/msg/moldau_admin_request.h"
 #include "common/wire/msg/moldau_admin_response.h"
 #include "common/wire/msg/offset_for_leader_epoch_request.h"
@@ -239,37 +238,20 @@ io::Task<client::Try<TopicListing>> read_topics(client::Client& client,
                                                 client::Client::TopicNames names) {
   auto response = co_await admin::fetch_metadata(client, std::move(names));
   if (!response) co_return std::unexpected(std::move(response.error()));
-  TopicListing listing{.cluster_id = response->cluster_id.value_or("")};
-  for (const auto& broker : response->brokers) listing.brokers.push_back(broker.node_id);
-  listing.topics.reserve(response->topics.size());
-  for (admin::TopicMetadata& entry : response->topics) {
+  co_return listing_of(std::move(*response));
+}
+
+TopicListing listing_of(wire::MetadataResponse response) {
+  TopicListing listing{.cluster_id = response.cluster_id.value_or("")};
+  for (const auto& broker : response.brokers) listing.brokers.push_back(broker.node_id);
+  listing.topics.reserve(response.topics.size());
+  for (admin::TopicMetadata& entry : response.topics) {
     if (entry.name) listing.topics.push_back(listed_topic(entry));
   }
   std::ranges::sort(listing.topics, {}, &ListedTopic::name);
   const auto repeated = std::ranges::unique(listing.topics, {}, &ListedTopic::name);
   listing.topics.erase(repeated.begin(), repeated.end());
-  co_return listing;
-}
-
-io::Task<std::set<std::string>> read_unlisted_topics(client::Client& client,
-                                                     const TopicListing* listing) {
-  constexpr std::size_t kAttemptsMax = 3;
-  std::set<std::string> unlisted;
-  const std::size_t count = listing->brokers.size();
-  if (count < 2) co_return unlisted;
-  const wire::MetadataRequest request{.topics = std::nullopt, .allow_auto_topic_creation = false};
-  const std::size_t first = client.random().below(count);
-  for (std::size_t i = 0, answers = 0; i < std::min(count, kAttemptsMax) && answers < 2; ++i) {
-    const auto target = client::Target::broker_id(listing->brokers[(first + i) % count]);
-    const auto response = admin::decode<wire::MetadataResponse>(co_await admin::send(
-        client, admin::message(target, request), client.now() + kSourceSilentAfter));
-    if (!response || response->cluster_id != listing->cluster_id) continue;
-    ++answers;
-    for (const admin::TopicMetadata& topic : response->topics) {
-      if (topic.name && listing->find(*topic.name) == nullptr) unlisted.insert(*topic.name);
-    }
-  }
-  co_return unlisted;
+  return listing;
 }
 
 void ask_each_partition(const ListedTopic& topic, std::int64_t what,

@@ -18,6 +18,7 @@
 #include "common/auth/acl.h"
 #include "common/client/client.h"
 #include "common/client/group_offsets.h"
+#include "common/wire/msg/metadata_response.h"
 
 namespace broker {
 
@@ -40,10 +41,14 @@ struct TopicListing {
 // without an error. A topic that is named and is denied or unknown has an `error`.
 io::Task<client::Try<TopicListing>> read_topics(client::Client& client,
                                                 client::Client::TopicNames names = std::nullopt);
+TopicListing listing_of(wire::MetadataResponse response);
 // A broker that is cut off from its controllers does not list new topics. This asks two brokers,
 // and returns the topics that `listing` lacks. `listing` outlives the task.
 io::Task<std::set<std::string>> read_unlisted_topics(client::Client& client,
                                                      const TopicListing* listing);
+// Asks every broker, and fails unless all answer. A broker knows which partitions it leads, so the
+// result has each partition that was written to before the call, with that leader or a later one.
+io::Task<client::Try<TopicListing>> read_newest_topics(client::Client& client);
 
 // A question to the leader of one partition.
 struct OffsetQuestion {

@@ -6,6 +6,7 @@
 
 #include "broker/link/sync/group_pass.h"
 #include "common/admin/requests.h"
+#include "common/client/record_calls.h"
 #include "common/meta/link_pattern.h"
 #include "common/meta/topic_name.h"
 #include "common/wire/msg/describe_producers_request.h"
@@ -101,6 +102,11 @@ io::Task<std::set<client::TopicPartition>> read_settled_partitions(
   co_return settled;
 }
 
+ListedTopic::Partition listed_leader(const TopicListing& listing,
+                                     const client::TopicPartition& partition) {
+  return listing.find(partition.first)->partitions.at(static_cast<std::size_t>(partition.second));
+}
+
 bool may_hold_offsets(const meta::Link& link, const meta::Image& image, const ListedTopic& source,
                       bool is_skipped) {
   if (source.error == wire::ErrorCode::kUnknownTopicOrPartition ||
@@ -113,7 +119,9 @@ bool may_hold_offsets(const meta::Link& link, const meta::Image& image, const Li
     if (is_denied(source.error)) return here->mirror->state != meta::MirrorState::kPromoted;
     return source.error != wire::ErrorCode::kNone || is_same_topic(*here->mirror, source.id);
   }
-  if (is_skipped) return false;
+  // A topic that the link names in full is also skipped until the source has created it.
+  if (is_skipped && (here != nullptr || std::ranges::count(link.topics, source.name) == 0))
+    return false;
   if (here != nullptr) return link.reverse && meta::follows_topic(link, source.name);
   return plan_topic(link, image, source, {}).action == TopicPlan::Action::kCreate;
 }
@@ -141,7 +149,7 @@ io::Task<client::Try<CopyBarrier::Copies>> CopiedEnds::read(meta::Link link,
 
 // Only a request by name tells a deleted topic from one that the source hides.
 io::Task<client::Try<TopicListing>> CopiedEnds::list_source(meta::Link link) {
-  auto listing = co_await read_topics(host_.source());
+  auto listing = co_await read_newest_topics(host_.source());
   const meta::ImagePtr image = host_.image_for(link);
   if (!listing || image == nullptr) co_return listing;
   std::vector<std::string> missing;
@@ -209,6 +217,69 @@ io::Task<void> CopiedEnds::read_here(meta::Link link, const TopicListing& listin
   }
   const OffsetAnswers stable = co_await read_stable_offsets(host_.local(), std::move(mirrors));
   for (const auto& [partition, end] : stable) copies.at(partition).stable_end = end.value_or(0);
+  co_await doubt_deleted_promotions(image, listing, copies);
+  co_await pass_aborted_tails(listing, copies);
+}
+
+// The end of an epoch is never below the log's start, so a promotion there may have been earlier.
+// Any record that the source still has may then be one that was never copied.
+io::Task<void> CopiedEnds::doubt_deleted_promotions(meta::ImagePtr image,
+                                                    const TopicListing& listing,
+                                                    CopyBarrier::Copies& copies) {
+  std::vector<OffsetQuestion> ours;
+  for (const auto& [partition, copy] : copies) {
+    if (copy.is_final && copy.end > 0)
+      ours.push_back(question_here(*image, partition, client::kEarliest));
+  }
+  std::vector<OffsetQuestion> theirs;
+  const OffsetAnswers own_starts = co_await read_offsets(host_.local(), std::move(ours));
+  for (const auto& [partition, start] : own_starts) {
+    if (!start) {
+      copies.at(partition).end.reset();
+    } else if (*start >= copies.at(partition).end) {
+      theirs.push_back({partition, listed_leader(listing, partition), client::kEarliest});
+    }
+  }
+  const OffsetAnswers starts = co_await read_offsets(host_.source(), std::move(theirs));
+  for (const auto& [partition, start] : starts) {
+    CopyBarrier::Copy& copy = copies.at(partition);
+    copy.may_have_had_more = start && *start < copy.end;
+    if (copy.may_have_had_more) copy.end = *start;
+    if (!start) copy.end.reset();
+  }
+}
+
+// A transaction that was open at a promotion leaves at least its abort marker at the source.
+io::Task<void> CopiedEnds::pass_aborted_tails(const TopicListing& listing,
+                                              CopyBarrier::Copies& copies) {
+  constexpr std::int32_t kFetchBytesMax = 1 << 20;
+  std::erase_if(tails_, [&](const auto& each) { return !copies.contains(each.first); });
+  client::Client& source = host_.source();
+  const base::Instant until = source.now() + kSourceSilentAfter;
+  for (auto& [partition, copy] : copies) {
+    if (!copy.is_final || !copy.end || copy.end >= copy.source.offset) continue;
+    AbortedTail& tail = tails_[partition];
+    if (tail.start != *copy.end) tail = {*copy.end, *copy.end};
+    const bool is_open = open_from_.contains(partition) && open_from_.at(partition) <= tail.end;
+    if (!tail.is_final && !is_open && tail.end < copy.source.offset && source.now() < until) {
+      const auto& [topic, index] = partition;
+      const base::Uuid id = listing.find(topic)->id;
+      const ListedTopic::Partition leader = listed_leader(listing, partition);
+      client::FetchCall call{.request = {.max_bytes = kFetchBytesMax, .isolation_level = 1}};
+      call.add(topic, id,
+               {.partition = index,
+                .current_leader_epoch = leader.leader_epoch,
+                .fetch_offset = tail.end,
+                .partition_max_bytes = kFetchBytesMax});
+      const auto reply = co_await source.try_call<wire::FetchResponse>(
+          client::Target::broker_id(leader.leader), std::move(call.request),
+          source.now() + kSourceSilentAfter, call.versions);
+      if (const auto* answer =
+              reply ? client::answers_in(reply->body).find(topic, id, index) : nullptr)
+        tail.extend(*answer);
+    }
+    copy.end = tail.end;
+  }
 }
 
 }  // namespace broker

@@ -2,10 +2,12 @@
 // then here. It lives on the home executor.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "broker/link/core/aborted_tail.h"
 #include "broker/link/core/copy_barrier.h"
 #include "broker/link/sync/cluster_reads.h"
 #include "broker/link/sync/sync_host.h"
@@ -26,8 +28,12 @@ class CopiedEnds {
                              CopyBarrier::Copies& copies);
   io::Task<void> read_here(meta::Link link, const TopicListing& listing,
                            CopyBarrier::Copies& copies);
+  io::Task<void> doubt_deleted_promotions(meta::ImagePtr image, const TopicListing& listing,
+                                          CopyBarrier::Copies& copies);
+  io::Task<void> pass_aborted_tails(const TopicListing& listing, CopyBarrier::Copies& copies);
 
   SyncHost& host_;
+  std::map<client::TopicPartition, AbortedTail> tails_;
   client::Positions open_from_;  // These last stable offsets were below the source's ends.
 };
 

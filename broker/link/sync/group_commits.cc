@@ -1,4 +1,5 @@
 // Sends the conditional commits that a pass of GroupSync has decided on.
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -66,16 +67,44 @@ std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
   return all;
 }
 
+bool GroupSync::Group::lacks_first_offset() const {
+  if (!here) return !status.has_moved;
+  std::set<client::TopicPartition> lacking = source.unstable;
+  for (const auto& [partition, offset] : source.committed) {
+    if (status.behind_on.contains(partition.first)) lacking.insert(partition);
+  }
+  for (const Commit& each : commits) {
+    if (!has_failed_commit) lacking.erase(each.partition);
+  }
+  return std::ranges::any_of(lacking,
+                             [&](const auto& each) { return !here->committed.contains(each); });
+}
+
+// With this cluster's default, the workers would get the jobs of aborted transactions.
+io::Task<void> GroupSync::copy_isolation(Pass& pass, Group& group) {
+  const std::string& name = group.status.name;
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  if (image == nullptr || !group.here || image->group_configs(name).contains(kShareIsolationKey))
+    co_return;
+  const auto copied = co_await copy_share_isolation(host_.source(), host_.local(), name);
+  if (copied) co_return;
+  if (copied.error().retriable) group.mark_all_behind();
+  pass.skip(name, "Its share.isolation.level cannot be copied, so set it here: " +
+                      copied.error().what + ".");
+}
+
 // This has no condition. If a worker without membership comes in between, it repeats some records.
-io::Task<void> GroupSync::commit_share_starts(Pass& pass, Group& group) {
+io::Task<void> GroupSync::commit_share_starts(Pass& pass, Group& group, bool are_own) {
   client::Positions starts;
   for (const Group::Commit& each : group.commits) {
-    if (each.offset.offset != each.expected) starts[each.partition] = each.offset.offset;
+    if (each.offset.offset != each.expected && each.is_own == are_own)
+      starts[each.partition] = each.offset.offset;
   }
   if (starts.empty()) co_return;
   const auto done = co_await set_share_starts(host_.local(), group.here->coordinator,
-                                              group.status.name, std::move(starts));
+                                              group.status.name, std::move(starts), are_own);
   if (done) co_return;
+  group.has_failed_commit = true;
   for (const Group::Commit& each : group.commits)
     group.status.behind_on.insert(each.partition.first);
   if (done.error().code != wire::ErrorCode::kNonEmptyGroup) pass.on_local_error(done.error());
@@ -88,7 +117,9 @@ io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
   std::vector<io::Task<void>> tasks;
   for (Group& group : groups) {
     if (group.status.is_share) {
-      tasks.push_back(commit_share_starts(pass, group));
+      if (!group.source.is_empty()) tasks.push_back(copy_isolation(pass, group));
+      for (const bool are_own : {true, false})
+        tasks.push_back(commit_share_starts(pass, group, are_own));
       continue;
     }
     for (wire::OffsetCommitRequest& request : group.requests()) {
@@ -108,12 +139,14 @@ io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
     if (!response) {
       pass.on_local_error(response.error());
       senders[i]->mark_all_behind();
+      senders[i]->has_failed_commit = true;
       continue;
     }
     for (const auto& topic : response->topics) {
       for (const auto& partition : topic.partitions) {
         if (partition.error_code == wire::ErrorCode::kNone) continue;
         status.behind_on.insert(topic.name);
+        senders[i]->has_failed_commit = true;
         // A consumer has come in between, and the next pass sees what it did.
         if (partition.error_code == wire::ErrorCode::kUnknownMemberId) continue;
         pass.on_local_error(client::refusal("group " + status.name, partition.error_code));

@@ -1,5 +1,5 @@
-// Holds back the commits of a step that would raise an offset, until the CopyBarrier says that
-// the group's results are here.
+// Holds back the commits of a step that would raise an offset or follow a reset, until the
+// CopyBarrier says that the group's results are here.
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -23,19 +23,34 @@ bool has_same_leader_epoch(const meta::Image& before, const meta::Image* after,
 
 }  // namespace
 
+void GroupSync::Group::find_replays(std::optional<Waiting>& waiting) {
+  for (Commit& each : commits) {
+    const auto theirs = source.committed.find(each.partition);
+    if (theirs == source.committed.end() || each.offset.offset == each.expected) continue;
+    const bool has_waited = waiting && waiting->offsets.contains(each.partition) &&
+                            here->followed.contains(each.partition);
+    each.is_replay = theirs->second.offset <
+                     (has_waited ? waiting->offsets.at(each.partition).offset : each.expected);
+    if (each.is_replay && waiting) waiting->offsets.erase(each.partition);
+  }
+}
+
+io::Task<void> GroupSync::look_at_ends(Pass& pass) {
+  const auto copies = co_await ends_.read(pass.link, pass.skipped_topics);
+  if (copies) barrier_.observe(*copies);
+  if (!copies) barrier_.fail(copies.error().what);
+}
+
 io::Task<void> GroupSync::await_results(Pass& pass, meta::ImagePtr image,
                                         std::vector<Group>& groups) {
   std::set<client::TopicPartition> rising;
-  for (const Group& group : groups) {
+  for (Group& group : groups) {
+    group.find_replays(histories_[group.status.name].waiting);
     for (const Group::Commit& each : group.commits) {
-      if (each.rises()) rising.insert(each.partition);
+      if (each.needs_results()) rising.insert(each.partition);
     }
   }
-  if (!rising.empty() && !MUTANT("link-copies-offsets-early")) {
-    const auto copies = co_await ends_.read(pass.link, pass.skipped_topics);
-    if (copies) barrier_.observe(*copies);
-    if (!copies) barrier_.fail(copies.error().what);
-  }
+  if (!rising.empty() && !MUTANT("link-copies-offsets-early")) co_await look_at_ends(pass);
   const bool has_passed = barrier_.passed_look() == barrier_.last_look();
   std::vector<OffsetQuestion> questions;
   for (const client::TopicPartition& each : rising) {
@@ -51,7 +66,7 @@ io::Task<void> GroupSync::await_results(Pass& pass, meta::ImagePtr image,
       if (is_outdated) group.status.behind_on.insert(each.partition.first);
       return is_outdated;
     });
-    if (!has_passed && std::ranges::any_of(group.commits, &Group::Commit::rises)) {
+    if (!has_passed && std::ranges::any_of(group.commits, &Group::Commit::needs_results)) {
       hold_commits(pass, *image, starts, group);
     } else {
       histories_[group.status.name].waiting.reset();
@@ -77,7 +92,8 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
   }
   for (Group::Commit& each : std::exchange(group.commits, {})) {
     const client::TopicPartition& partition = each.partition;
-    FollowedOffset allowed{.offset = each.rises() ? starts.at(partition).value_or(-1) : INT64_MAX};
+    FollowedOffset allowed{.offset = each.needs_results() ? starts.at(partition).value_or(-1)
+                                                          : INT64_MAX};
     if (const auto at = passed.offsets.find(partition);
         at != passed.offsets.end() && at->second.offset >= allowed.offset) {
       allowed = at->second;
@@ -94,15 +110,19 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
       history.waiting->offsets[partition] = each.offset;
     }
     known.on_commit(allowed);
-    if (allowed.offset > each.expected) {
+    if (allowed.offset > each.expected || (each.is_replay && allowed.offset >= 0)) {
       group.commits.push_back({partition, std::move(allowed), each.expected});
-    } else if (each.expected >= 0 && !group.status.is_share &&
-               known.take_renewal(host_.local().now(), renewal_interval())) {
+    } else if (each.expected >= 0 && !group.status.is_share) {
       const client::CommittedOffset& here = group.here->committed.at(partition);
-      group.commits.push_back({partition,
-                               {here.offset, here.leader_epoch, here.metadata},
-                               each.expected,
-                               known.is_own()});
+      // The hold may outlast the link. See may_be_held() for what the epoch then tells.
+      const bool is_lasting = barrier_.hold().cause == OffsetHold::Cause::kNoLongerCopied ||
+                              !image.topic(partition.first)->is_mirror();
+      const std::int32_t epoch = is_lasting && known.is_own() ? -1 : here.leader_epoch;
+      if (epoch != here.leader_epoch ||
+          known.take_renewal(host_.local().now(), renewal_interval())) {
+        group.commits.push_back(
+            {partition, {here.offset, epoch, here.metadata}, each.expected, known.is_own()});
+      }
     }
   }
 }
@@ -121,6 +141,7 @@ void GroupSync::report_hold(Pass& pass, const meta::Topic& topic, const Waiting&
     case OffsetHold::Cause::kNoLongerCopied:
       if (!std::exchange(group.status.is_held, true)) pass.skip(group.status.name, hold.reason);
       if (!topic.is_mirror()) return;
+      group.status.behind_on.insert(topic.name);
       break;
   }
   const base::Duration delay = pass.began - waiting.copied_as_of.value_or(waiting.read_at);

@@ -5,6 +5,7 @@
 #include "broker/link/sync/test_link_clusters.h"
 #include "common/wire/msg/describe_producers_request.h"
 #include "common/wire/msg/describe_producers_response.h"
+#include "common/wire/msg/fetch_request.h"
 #include "common/wire/msg/list_transactions_request.h"
 #include "common/wire/msg/list_transactions_response.h"
 
@@ -17,6 +18,7 @@ class LinkGroupHolds : public TestLinkClusters {
     add_mirror("in");
     add_mirror("out");
     ours.groups["g"].marked = -1;
+    one.serve<wire::FetchRequest>([](const auto&) { return wire::FetchResponse(); });
   }
 
   // Returns the group's offset here, or -1.
@@ -97,7 +99,7 @@ TEST_F(LinkGroupHolds, StopsAtResultsThatAreNoLongerCopied) {
   here.set_mirror("out", here.mirror("out", meta::MirrorState::kFailedOver));
   EXPECT_EQ(pass_at(30), 20);
   EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("out-0"));
-  EXPECT_EQ(groups->report().behind_count, 0);
+  EXPECT_EQ(groups->report().behind_count, 1);
   here.link.excluded_topics = {"in", "out"};
   EXPECT_EQ(pass(), 30);
   here.set_mirror("in", here.mirror("in", meta::MirrorState::kFailedOver));
@@ -125,6 +127,121 @@ TEST_F(LinkGroupHolds, FollowsADeletion) {
   EXPECT_EQ(pass(), 20);
   EXPECT_EQ(groups->report().behind_count, 1);
   EXPECT_EQ(pass_for_a_while(), -1);
+}
+
+// Goal: a broker with old metadata hides no leader, partition or topic that has results.
+TEST_F(LinkGroupHolds, AsksEveryBrokerOfTheSource) {
+  EXPECT_EQ(pass_at(20), 20);
+  there.other_host = "three";
+  ScriptedCluster newer = there;
+  newer.groups.clear();
+  client::TestBroker three(world, network, "three");
+  newer.serve(three, "one");
+  newer.leader = 2;
+  newer.leader_epoch = 1;
+  newer.topic_ends["out"] = 200;
+  EXPECT_EQ(pass_at(30), 20);
+  ours.topic_ends["out"] = 200;
+  EXPECT_EQ(pass(), 30);
+  newer.topics["out"] = 2;
+  EXPECT_EQ(pass_at(40), 30);
+  newer.topics = {{"new", 1}};
+  here.link.topics = {"in", "out", "new"};
+  skipped = {"new"};  // The source lacked it at the last pass over the topics.
+  groups.emplace(*this);
+  EXPECT_EQ(pass(), 30);
+  newer.topics.clear();
+  EXPECT_EQ(pass(), 40);
+}
+
+// Goal: a reversal lasts until the results behind the source's stable offsets are here.
+TEST_F(LinkGroupHolds, AwaitsTheResultsOfLoweredOffsets) {
+  here.link.reverse = true;
+  ours.groups["g"].offsets["in"] = 50;
+  groups->on_take_over("in", {60}, 500);
+  there.groups["g"].unstable = {"in"};
+  EXPECT_EQ(pass_at(40), 50);
+  EXPECT_FALSE(groups->has_results_of_lowered());
+  there.groups["g"].unstable.clear();
+  there.topic_ends["out"] = 200;
+  EXPECT_EQ(pass_for_a_while(), ours.start);
+  EXPECT_FALSE(groups->has_results_of_lowered());
+  there.topic_ends["out"] = 300;
+  ours.topic_ends["out"] = 200;
+  EXPECT_EQ(pass(), 40);
+  there.topic_ends["out"] = 400;
+  ours.topic_ends["out"] = 300;
+  pass();
+  EXPECT_TRUE(groups->has_results_of_lowered());
+}
+
+// Goal: a group that the new source lacks reads everything again, also after a failed attempt.
+TEST_F(LinkGroupHolds, RewindsAGroupThatTheNewSourceLacks) {
+  for (const char* protocol : {"", "consumer"}) {
+    ours.groups["g"] = {
+        .offsets = {{"in", 90}}, .protocol = protocol, .leader_epoch = 1, .marked = -1};
+    groups.emplace(*this).on_take_over("in", {60}, 500);
+    there.groups["g"].error = Code::kNotCoordinator;
+    EXPECT_FALSE(run(groups->pass(here.link)).is_complete);
+    there.groups.clear();
+    EXPECT_EQ(pass_for_a_while(), ours.start);
+  }
+}
+
+// Goal: an offset that is held for good loses its leader epoch, so that OffsetFetch can tell.
+TEST_F(LinkGroupHolds, MarksALastingHold) {
+  there.groups["g"].leader_epoch = ours.groups["g"].leader_epoch = 0;
+  EXPECT_EQ(pass_at(20), 20);
+  here.set_mirror("out", here.mirror("out", meta::MirrorState::kFailedOver));
+  std::optional<std::int32_t> epoch;
+  two.serve<wire::OffsetCommitRequest>([&](const wire::OffsetCommitRequest& request) {
+    epoch = request.topics.at(0).partitions.at(0).committed_leader_epoch;
+    return wire::OffsetCommitResponse();
+  });
+  EXPECT_EQ(pass_at(30), 20);
+  EXPECT_EQ(epoch, -1);
+}
+
+// Goal: a group that was reset waits for its new results, also if it is ahead of its offset here.
+TEST_F(LinkGroupHolds, WaitsForTheResultsOfAReplay) {
+  EXPECT_EQ(pass_at(90), 90);
+  pass();
+  there.topic_ends["out"] = 200;
+  EXPECT_EQ(pass_at(60), ours.start);
+  ours.topic_ends["out"] = 200;
+  EXPECT_EQ(pass(), 60);
+  there.topic_ends["out"] = 300;
+  EXPECT_EQ(pass_at(90), 60);
+  EXPECT_EQ(pass_at(70), ours.start);
+}
+
+// Goal: retention on a promoted output lifts no hold while the source has the results.
+TEST_F(LinkGroupHolds, DoubtsAPromotionAtTheLogsStart) {
+  EXPECT_EQ(pass_at(70), 70);
+  here.set_mirror("out", here.mirror("out", meta::MirrorState::kPromoted));
+  there.topic_ends["out"] = 50;
+  ours.start = ours.epoch_end;
+  EXPECT_EQ(pass_at(80), 70);
+  there.start = 50;
+  EXPECT_EQ(pass(), 80);
+}
+
+// Goal: a member that has committed nothing here does not end the following of resets.
+TEST_F(LinkGroupHolds, FollowsAResetAfterAVisit) {
+  EXPECT_EQ(pass_at(90), 90);
+  pass();
+  ours.groups["g"].protocol = "consumer";
+  EXPECT_EQ(pass_at(20), 20);
+}
+
+// Goal: a failover can name a group whose first offset could not be copied.
+TEST_F(LinkGroupHolds, NamesAGroupWithoutAFirstOffset) {
+  ours.groups["g"].error = Code::kCoordinatorLoadInProgress;
+  EXPECT_EQ(pass_at(20), -1);
+  EXPECT_EQ(groups->report().skipped.at(0).name, "g");
+  ours.groups["g"].error = Code::kNone;
+  EXPECT_EQ(pass(), 20);
+  EXPECT_TRUE(groups->report().skipped.empty());
 }
 
 }  // namespace

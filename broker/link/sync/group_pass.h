@@ -48,9 +48,12 @@ struct GroupSync::Group {
     client::TopicPartition partition;
     FollowedOffset offset;
     std::int64_t expected = -1;  // The group had this offset here when it was read.
-    bool is_own = true;          // Otherwise the link only renews a consumer's offset.
+    bool is_own = true;          // Otherwise the offset does not get the link's mark.
+    // The group was reset at the source. Nothing tells how far, so all its results may be new.
+    bool is_replay = false;
 
     bool rises() const { return offset.offset > expected; }
+    bool needs_results() const { return rises() || is_replay; }
   };
   FollowedGroup status;
   GroupOffsets source;
@@ -59,6 +62,7 @@ struct GroupSync::Group {
   const admin::ListedGroup* listed_here = nullptr;
   std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
   std::vector<Commit> commits;       // They are sorted by partition, but removals come last.
+  bool has_failed_commit = false;
 
   // Raises the entries of the partitions in which the two clusters differ to this group's offsets.
   void add_differences(client::Positions& largest, client::Positions& largest_here) const;
@@ -68,6 +72,15 @@ struct GroupSync::Group {
   // Adds the commit that the history decides on, if any.
   OffsetHistory::Step take_step(const client::TopicPartition& partition, OffsetHistory& history,
                                 const OffsetHistory::Sighting& sighting);
+  // Adjusts a takeover's commit to the source's offsets, for a mirror with these bounds. Returns
+  // whether it is needed even if it lowers nothing.
+  bool align(Commit& commit, const GroupOffsets& theirs, std::int64_t start,
+             std::int64_t end) const;
+  // Marks the commits that follow a reset, and forgets the offsets that have waited since before
+  // it.
+  void find_replays(std::optional<Waiting>& waiting);
+  // Returns whether the step has left it without an offset that it should have.
+  bool lacks_first_offset() const;
   std::vector<wire::OffsetCommitRequest> requests() const;
   void mark_all_behind() {
     for (const auto& [partition, offset] : source.committed)

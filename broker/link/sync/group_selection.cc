@@ -23,6 +23,10 @@ std::vector<client::TopicPartition> removable_offsets(const meta::Link& link,
   std::vector<client::TopicPartition> partitions;
   for (const auto& [partition, offset] : here.committed) {
     const meta::Topic* topic = image.topic(partition.first);
+    // A share group gives this start to an added partition by itself.
+    if (offset.offset == 0 && here.shared_topics.contains(partition.first) &&
+        !here.followed.contains(partition))
+      continue;
     if (!here.followed.contains(partition) || MUTANT("link-keeps-deleted-offsets")) return {};
     if (is_topic_of(link, topic) && topic->is_mirror()) partitions.push_back(partition);
   }
@@ -126,6 +130,8 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
     const admin::ListedGroup* here = group.listed_here;
     History& history = histories_[status.name];
     history.is_share = status.is_share;
+    std::erase_if(history.unaligned,
+                  [&](const auto& each) { return !group.source.unstable.contains(each); });
     status.has_moved = here != nullptr && here->state != "Empty";
     if (here != nullptr) {
       if (status.has_moved || (is_known_to_have_had_members(*here) && !history.has_had_members)) {

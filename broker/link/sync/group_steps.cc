@@ -84,7 +84,14 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
   }
   co_await await_results(pass, image, groups);
   co_await commit(pass, groups);
-  for (Group& group : groups) pass.followed.push_back(std::move(group.status));
+  for (Group& group : groups) {
+    if (group.lacks_first_offset() && !group.status.is_held) {
+      pass.skip(group.status.name,
+                "It may have no offset here yet in a partition, where its consumers would start by "
+                "their auto.offset.reset.");
+    }
+    pass.followed.push_back(std::move(group.status));
+  }
 }
 
 void GroupSync::Group::add_differences(client::Positions& largest,

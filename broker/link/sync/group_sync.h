@@ -65,11 +65,17 @@ class GroupSync {
   void on_take_over(const std::string& topic, std::vector<std::int64_t> ends,
                     std::int32_t new_epoch) {
     dropped_from_[topic] = {std::move(ends), new_epoch};
+    reversal_look_ = kNoLook;
   }
   // Returns whether no takeover waits for the end of its resync, or for its offsets to be lowered.
   bool has_lowered_all(const meta::Link& link, const meta::Image& image) const;
+  // A lowered offset may stand for results that the source has written since its promotion. Returns
+  // whether those have been copied.
+  bool has_results_of_lowered() const { return barrier_.passed_look() >= reversal_look_; }
 
  private:
+  static constexpr std::int64_t kNoLook = INT64_MAX;
+
   // These offsets of a group were read before a look of the barrier that has not passed yet.
   struct Waiting {
     std::map<client::TopicPartition, FollowedOffset> offsets;
@@ -82,6 +88,8 @@ class GroupSync {
     bool has_had_members = false;
     bool is_share = false;
     std::optional<Waiting> waiting;
+    // A takeover could not compare these offsets with the source's, which were unstable.
+    std::set<client::TopicPartition> unaligned;
     std::int32_t source_members = 0;
   };
   struct Dropped {
@@ -97,6 +105,8 @@ class GroupSync {
                       const std::set<std::string>& topics);
   io::Task<void> align_with_source(Pass& pass, std::vector<Group>& groups);
   void adopt_lowered_offsets(const Group& group);
+  io::Task<void> await_results_of_lowered(Pass& pass);
+  io::Task<void> look_at_ends(Pass& pass);
   io::Task<client::Try<void>> list(Pass& pass);
   io::Task<void> recall_copied_groups(Pass& pass, const std::vector<admin::ListedGroup>& listed);
   io::Task<void> follow(Pass& pass, std::vector<admin::ListedGroup> listed);
@@ -119,13 +129,15 @@ class GroupSync {
   OffsetHistory& remember(History& group, const client::TopicPartition& partition,
                           OffsetHistory& otherwise);
   io::Task<void> commit(Pass& pass, std::vector<Group>& groups);
-  io::Task<void> commit_share_starts(Pass& pass, Group& group);
+  io::Task<void> commit_share_starts(Pass& pass, Group& group, bool are_own);
+  io::Task<void> copy_isolation(Pass& pass, Group& group);
   io::Task<void> count_members(Pass& pass);
   void finish(Pass& pass);
 
   SyncHost& host_;
   CopiedEnds ends_;
   CopyBarrier barrier_;
+  std::int64_t reversal_look_ = 0;                // This is the first look after the last lowering.
   std::optional<base::Instant> last_pass_began_;  // That pass was complete.
   std::map<std::string, std::set<std::string>> active_;
   std::map<std::string, History, std::less<>> histories_;  // by group

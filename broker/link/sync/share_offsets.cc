@@ -1,18 +1,25 @@
 #include "broker/link/sync/share_offsets.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/admin/requests.h"
 #include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
+#include "common/config/def.h"
 #include "common/wire/msg/alter_share_group_offsets_request.h"
 #include "common/wire/msg/alter_share_group_offsets_response.h"
+#include "common/wire/msg/describe_configs_request.h"
+#include "common/wire/msg/describe_configs_response.h"
+#include "common/wire/msg/incremental_alter_configs_request.h"
+#include "common/wire/msg/incremental_alter_configs_response.h"
 
 namespace broker {
 
 io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t coordinator,
-                                             std::string group, client::Positions starts) {
-  wire::AlterShareGroupOffsetsRequest request{.group_id = group, .moldau_is_followed = true};
+                                             std::string group, client::Positions starts,
+                                             bool is_marked) {
+  wire::AlterShareGroupOffsetsRequest request{.group_id = group, .moldau_is_followed = is_marked};
   for (const auto& [partition, start] : starts) {
     if (request.topics.empty() || request.topics.back().topic_name != partition.first)
       request.topics.push_back({.topic_name = partition.first});
@@ -29,6 +36,37 @@ io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t
       CO_RETURN_IF_ERROR(admin::accepted(subject, each.error_code, each.error_message));
   }
   co_return client::Try<void>();
+}
+
+io::Task<client::Try<void>> copy_share_isolation(client::Client& source, client::Client& local,
+                                                 std::string group) {
+  constexpr std::int8_t kGroup = std::to_underlying(config::Resource::kGroup);
+  const std::string subject = "configs of group " + group;
+  wire::DescribeConfigsRequest question;
+  question.resources.push_back(
+      {.resource_type = kGroup,
+       .resource_name = group,
+       .configuration_keys = std::vector<std::string>{kShareIsolationKey}});
+  const auto theirs = admin::decode<wire::DescribeConfigsResponse>(co_await admin::send(
+      source, admin::message(client::Target::any(), std::move(question)), source.deadline()));
+  if (!theirs) co_return std::unexpected(theirs.error());
+  if (theirs->results.empty()) co_return std::unexpected(admin::missing_from_response(subject));
+  CO_RETURN_IF_ERROR(admin::accepted(subject, theirs->results.front().error_code));
+  const auto reads_committed = [](const auto& each) {
+    return each.name == kShareIsolationKey && each.value == "read_committed";
+  };
+  if (std::ranges::none_of(theirs->results.front().configs, reads_committed))
+    co_return client::Try<void>();
+  wire::IncrementalAlterConfigsRequest change;
+  change.resources.push_back(
+      {.resource_type = kGroup,
+       .resource_name = group,
+       .configs = {{.name = kShareIsolationKey, .value = "read_committed"}}});
+  const auto done = admin::decode<wire::IncrementalAlterConfigsResponse>(co_await admin::send(
+      local, admin::message(client::Target::any(), std::move(change)), local.deadline()));
+  if (!done) co_return std::unexpected(done.error());
+  if (done->responses.empty()) co_return std::unexpected(admin::missing_from_response(subject));
+  co_return admin::accepted(subject, done->responses.front().error_code);
 }
 
 void add_missing_share_starts(const meta::Link& link, const meta::Image& image,

@@ -9,10 +9,16 @@
 
 namespace broker {
 
-// Sets start offsets with the link's mark, in one attempt. The offset -1 removes a start. It fails
+// Sets start offsets in one attempt. The offset -1 removes a start. It fails
 // with NON_EMPTY_GROUP while the group has members. The client outlives the task.
 io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t coordinator,
-                                             std::string group, client::Positions starts);
+                                             std::string group, client::Positions starts,
+                                             bool is_marked = true);
+
+inline constexpr const char* kShareIsolationKey = "share.isolation.level";
+// Sets that config here if it is read_committed at the source. The clients outlive the task.
+io::Task<client::Try<void>> copy_share_isolation(client::Client& source, client::Client& local,
+                                                 std::string group);
 
 // Gives a start to each copied partition of the group's topics that has none at the source, because
 // share.auto.offset.reset could skip its records. That is 0, or the start that it has here: Apache

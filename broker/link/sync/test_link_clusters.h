@@ -59,6 +59,7 @@ struct ScriptedCluster {
   std::int64_t epoch_end = 60;
   // These are the ends of leader epochs. Any other epoch is unknown, and ends at `epoch_end`.
   std::map<std::int32_t, std::int64_t> epochs;
+  std::int32_t leader = 1;
   std::int32_t leader_epoch = 0;  // Each further partition's is one more.
   std::map<std::string, Group> groups;
   Code list_groups_error = Code::kNone;
@@ -92,7 +93,7 @@ struct ScriptedCluster {
       response.topics.push_back({.name = name, .topic_id = test_topic_id(origin + name)});
       for (std::int32_t i = 0; std::cmp_less(i, count); ++i) {
         response.topics.back().partitions.push_back({.partition_index = i,
-                                                     .leader_id = 1,
+                                                     .leader_id = leader,
                                                      .leader_epoch = leader_epoch + i,
                                                      .replica_nodes = {1}});
       }

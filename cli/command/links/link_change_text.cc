@@ -108,7 +108,10 @@ std::string reversed_topics_text(const proto::PreviewLinkReply& preview, bool co
   }
   if (table.empty()) return "";
   return "These topics become mirrors, and discard the records that never reached the source:\n" +
-         table.draw(color) + "A partition of a compacted topic may be copied again as a whole.\n";
+         table.draw(color) +
+         "A partition of a compacted topic may be copied again as a whole.\n"
+         "Followed groups go back to the source's offsets, or to the first record if it has none.\n"
+         "Other groups do not read again the records whose results are discarded.\n";
 }
 
 std::string failover_text(const admin::LinkDescription& link, const MirrorTopics& topics,
@@ -150,6 +153,8 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
   } else {
     summary += " It is unknown when the groups' offsets were last read.";
   }
+  if (!link.link().groups().empty() && (lag > 0 || unknown > 0 || gaps > 0))
+    summary += std::string(" ") + kRepeatedCopyWarning;
   return mirror_partition_table(rows, color) + rows_left_out(total, "partitions", "--json") + "\n" +
          link_paragraph(summary, "");
 }
@@ -173,6 +178,14 @@ std::vector<std::string> groups_active_at_source(const admin::LinkDescription& l
   for (const auto& group : link.sync().active_groups()) {
     if (std::ranges::any_of(group.topics(), [&](auto& each) { return selected.contains(each); }))
       names.push_back(group.name());
+  }
+  return names;
+}
+
+std::vector<std::string> moved_groups(const admin::LinkDescription& link) {
+  std::vector<std::string> names;
+  for (const auto& group : link.sync().groups()) {
+    if (group.state() == proto::LinkSyncStatus::Group::MOVED) names.push_back(group.name());
   }
   return names;
 }

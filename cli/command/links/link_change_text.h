@@ -33,4 +33,15 @@ std::string aborts_sentence(const MirrorTopics& topics);
 std::vector<std::string> groups_active_at_source(const admin::LinkDescription& link,
                                                  const MirrorTopics& topics);
 
+// Returns the groups that have members or offsets of their own here.
+std::vector<std::string> moved_groups(const admin::LinkDescription& link);
+
+inline constexpr const char* kEarlyFailoverWarning =
+    "warning: the reversal has not caught up, so groups may skip records whose results it has "
+    "discarded. Before they start, move them back with `moldau group seek` to a time before the "
+    "previous failover";
+inline constexpr const char* kRepeatedCopyWarning =
+    "If a mirror that is behind was added, created again or resynced after offsets were copied, "
+    "groups skip the records whose results it lacks after a failover.";
+
 }  // namespace cli

@@ -99,6 +99,8 @@ void MirrorStep::promote() {
   warn_of_skipped();
   warn_of_members();
   require_matches();
+  if (const auto moved = moved_groups(link_); !moved.empty() && !mirrors().empty())
+    context_.remark("hint: these groups keep their own offsets here: " + quoted_names(moved));
   if (!options_.yes && !options_.dry_run && !mirrors().empty()) {
     context_.confirm(
         false,
@@ -139,6 +141,7 @@ void MirrorStep::fail_over() {
   if (!topics.empty() && !(context_.json() && (options_.yes || options_.dry_run)))
     print_preface(context_, failover_text(link_, topics, context_.color() && !context_.json()));
   warn_of_skipped();
+  if (!topics.empty() && link_.link().reverse()) context_.remark(kEarlyFailoverWarning);
   if (!topics.empty() && admin::summarize(link_).state == admin::LinkState::kCaughtUp) {
     context_.remark("hint: the source answered a moment ago. If it is up, " +
                     calls_.command("promote") + " loses nothing");
@@ -325,6 +328,7 @@ void MirrorStep::finish(const std::string& verb, std::int64_t transactions, Json
                  {"topics", std::move(topics)}};
     if (verb != "resync") json["skipped_topics"] = skipped_;
     if (verb == "promote") json["groups_with_members"] = active_groups_;
+    if (verb != "resync") json["skipped_groups"] = skipped_groups_;
     json.update(more);
     context_.print_json(json);
   } else if (verb == "resync" && reply_.topics().empty()) {

@@ -218,7 +218,7 @@ void verify_link(const LinkVerifyOptions& options, Context& context) {
         "deleted. The source may have records that were never copied. If you do not need them, run "
         "{}",
         quoted_names(verified.uncompared_topics),
-        calls.command("update", " --exclude-topics PATTERNS")));
+        calls.command("update", " " + exclusion_option(calls.describe().link()))));
   }
   context.end_with(static_cast<int>(verified.differences.empty() ? Exit::kOk : Exit::kFailure));
   if (context.json()) return context.print_json(verified.json(options.name));

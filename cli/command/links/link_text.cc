@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cli/command/context.h"
+#include "cli/command/links/link_change_text.h"
 #include "cli/command/links/link_layout.h"
 #include "cli/text/shared.h"
 #include "common/cli/table.h"
@@ -169,6 +170,9 @@ std::string link_status_text(const LinkDescription& link, const LinkTextStyle& s
   }
   if (!rows.empty()) text += "\n" + mirror_partition_table(rows, style.color);
   text += link_group_table(link, style);
+  if (link.sync().group_count() > 0 && admin::summarize(link).lag_records > 0 &&
+      !std::ranges::all_of(link.topics(), admin::is_caught_up))
+    text += "\n" + link_paragraph(kRepeatedCopyWarning, "");
   if (!link.sync().offsets_held_by().empty())
     text += "\n" + link_paragraph(link.sync().offsets_held_by(), "");
   NamesByReason skipped;

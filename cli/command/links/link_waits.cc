@@ -71,6 +71,12 @@ std::vector<std::string> skipped_groups(const admin::LinkDescription& link) {
   return names;
 }
 
+std::string exclusion_option(const proto::LinkRecord& link) {
+  std::string kept;
+  for (const std::string& pattern : link.excluded_topics()) kept += pattern + ",";
+  return "--exclude-topics " + (kept.empty() ? "PATTERNS" : "'" + kept + "PATTERNS'");
+}
+
 WaitStep CatchUpWait::next(const admin::LinkDescription& link, std::int64_t waited_ms) {
   const admin::LinkSummary summary = admin::summarize(link);
   const bool is_cut_off = !summary.errors.empty() || link.link().paused();
@@ -107,8 +113,8 @@ WaitStep CatchUpWait::next(const admin::LinkDescription& link, std::int64_t wait
   if (step.verdict != Verdict::kDone || skipped.empty()) return step;
   return {Verdict::kGiveUp,
           fmt::format("it skips the topics {}, and all else has caught up. Remove the cause, or "
-                      "leave them out with `moldau link update {} --exclude-topics`",
-                      first_names(skipped), link.link().name())};
+                      "leave them out with `moldau link update {} {}`",
+                      first_names(skipped), link.link().name(), exclusion_option(link.link()))};
 }
 
 bool CatchUpWait::has_records(const admin::MirrorTopic& topic, std::int64_t waited_ms) {

@@ -72,4 +72,7 @@ class MirrorStepWait {
   std::map<std::string, std::int64_t> refused_since_ms_;
 };
 
+// Returns the option that excludes further topics. It replaces the list, so it repeats that.
+std::string exclusion_option(const proto::LinkRecord& link);
+
 }  // namespace cli

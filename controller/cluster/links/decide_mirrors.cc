@@ -53,6 +53,22 @@ std::optional<std::string> why_promotion_waits(const proto::MirrorPartitionStatu
   return std::nullopt;
 }
 
+MirrorOutcome outcome_behind(const proto::LinkSyncStatus& sync,
+                             const proto::LinkSyncStatus::Group& group) {
+  const std::string offsets = "The offsets of the group '" +
+                              meta::reportable_text(group.name(), kReportedTextBytesMax) + "' ";
+  if (sync.offsets_held_by().empty()) {
+    return mirror_waits(offsets +
+                        "are still changing at the source, or could not be copied yet. Stop its "
+                        "consumers at the source.");
+  }
+  const std::string held = offsets + "are held back. " + sync.offsets_held_by();
+  if (sync.are_offsets_held_for_good())
+    return mirror_refused(held + " Otherwise fail over, after which the group repeats records.");
+  return mirror_waits(group.source_members() > 0 ? held + " Stop its consumers at the source."
+                                                 : held);
+}
+
 // Takes the step that one request asks for, for one topic after another.
 class MirrorSteps {
  public:
@@ -85,7 +101,7 @@ class MirrorSteps {
   const base::Instant now_;
   MirrorStates states_;
   std::optional<std::string> why_all_wait_;
-  std::map<std::string, std::string> why_topic_waits_;
+  std::map<std::string, MirrorOutcome> why_topic_waits_;
 };
 
 // The leaders know nothing about groups, or about partitions that only the source has.
@@ -108,8 +124,8 @@ void MirrorSteps::look_at_coordinator() {
   for (const auto& skipped : sync.skipped()) {
     if (skipped.kind() != "topic") continue;
     why_topic_waits_[skipped.name()] =
-        "The link cannot follow the topic. " +
-        meta::reportable_text(skipped.reason(), kReportedTextBytesMax);
+        mirror_waits("The link cannot follow the topic. " +
+                     meta::reportable_text(skipped.reason(), kReportedTextBytesMax));
   }
   std::set<std::string> forced;
   if (request_.abort_transactions()) {
@@ -120,12 +136,7 @@ void MirrorSteps::look_at_coordinator() {
     if (group.state() != proto::LinkSyncStatus::Group::BEHIND) continue;
     for (const std::string& topic : group.topics()) {
       if (why_topic_waits_.contains(topic) || forced.contains(topic)) continue;
-      why_topic_waits_[topic] =
-          "The offsets of the group '" +
-          meta::reportable_text(group.name(), kReportedTextBytesMax) +
-          "' are still changing at the source, or could not be copied yet. "
-          "Stop its consumers at the source." +
-          (sync.offsets_held_by().empty() ? "" : " " + sync.offsets_held_by());
+      why_topic_waits_[topic] = outcome_behind(sync, group);
     }
   }
 }
@@ -173,7 +184,7 @@ MirrorOutcome MirrorSteps::promote(const meta::Topic& topic) {
   if (why_waiting) return mirror_waits(std::move(*why_waiting));
   if (why_all_wait_) return mirror_waits(*why_all_wait_);
   if (const auto why = why_topic_waits_.find(topic.name); why != why_topic_waits_.end()) {
-    return mirror_waits(why->second);
+    return why->second;
   }
   if (request_.validate_only()) return {};
   states_.begin_promotion(topic);
