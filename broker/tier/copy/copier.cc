@@ -11,6 +11,8 @@
 #include "broker/membership/loss_reports.h"
 #include "broker/tier/copy/limits.h"
 #include "broker/tier/copy/log_review.h"
+#include "common/base/mutant.h"
+#include "common/meta/link.h"
 
 namespace broker::tier {
 namespace {
@@ -113,7 +115,10 @@ void Copier::follow(const meta::Topic& topic, std::int32_t index) {
   led.copier = std::make_unique<PartitionCopier>(
       services_, std::move(partition), state.leader_epoch,
       topic.tier.restored_epoch > base::LeaderEpoch(0), std::move(earlier));
-  led.copier->set_unclean_epoch(state.unclean_leader_epoch);
+  // Every resync of a mirror counts as an unclean election, and loses nothing that the source has.
+  const bool was_mirror = topic.mirror && topic.mirror->promoted_epoch > state.unclean_leader_epoch;
+  if (!was_mirror || MUTANT("tier-reports-resyncs-as-losses"))
+    led.copier->set_unclean_epoch(state.unclean_leader_epoch);
   if (early_wants_.erase(id) > 0) led.copier->set_wanted();
   consider(id, led);
 }

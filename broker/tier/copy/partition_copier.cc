@@ -236,12 +236,15 @@ void PartitionCopier::publish(const TierState& state) {
   const base::WallMs now = services_.clock.wall_ms();
   const base::Offset from = std::max(state.local_start, state.copied.value_or(state.start));
   const Ownership& ownership = services_.objects.ownership;
+  // If one failed request ended a resync's wait, the next leader would take the records back.
+  const bool retries_cut = failed_after_segments_ && ownership.may_write() &&
+                           state.truncations > 0 && partition_->bounds().is_resyncing;
   partition_->tiers.report(
       epoch_,
       {.is_bucket_failing = ownership.may_write()
                                 ? failed_after_segments_ == services_.stats.copied_segments.load()
                                 : ownership.is_bucket_failing(),
-       .has_problem = !status_.error.empty(),
+       .has_problem = !status_.error.empty() && !retries_cut,
        .agrees_after = agrees_ ? std::optional(truncations_) : std::nullopt});
   status_.lag_bytes = state.uncopied_bytes;
   status_.lag_ms = 0;

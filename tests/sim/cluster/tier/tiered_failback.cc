@@ -6,6 +6,7 @@
 
 #include "broker/partition/partition.h"
 #include "common/meta/link.h"
+#include "common/meta/tier/loss.h"
 #include "common/wire/msg/delete_records_request.h"
 #include "common/wire/msg/delete_records_response.h"
 #include "proto/link.pb.h"
@@ -33,6 +34,7 @@ class TieredFailback : private TieredCluster {
     if (!await_same_end()) return;
     const base::Offset common_end = end_at(*this);
     fail_over(standby_);
+    if (world.seed() % 8 == 3) return return_at_once();
     write(topic_);
     if (!await_remote(topic_)) return;
     forget_from(topic_, common_end.value());
@@ -40,10 +42,7 @@ class TieredFailback : private TieredCluster {
 
     create_link(*this, standby_, true);
     disturb();
-    await("the end of the resync", [this] {
-      const meta::Topic* topic = watch.image().topic(topic_);
-      return topic->is_mirror() && topic->mirror->state == meta::MirrorState::kMirroring;
-    });
+    await_resync();
     if (!await_same_end()) return;
     settle(topic_);
     if (!await_remote(topic_)) return;
@@ -54,6 +53,32 @@ class TieredFailback : private TieredCluster {
   }
 
  private:
+  void await_resync() {
+    await("the end of the resync", [this] {
+      const meta::Topic* topic = watch.image().topic(topic_);
+      return topic->is_mirror() && topic->mirror->state == meta::MirrorState::kMirroring;
+    });
+  }
+
+  // Nobody has written since the failover, and failing writes keep the manifest older than the
+  // resync.
+  void return_at_once() {
+    if (!await_remote(topic_)) return;
+    bucket.choose_fault = [](const SimBucket::Request& request) {
+      const bool is_refused =
+          request.operation == SimBucket::Operation::kPut && request.key.contains("/manifests/");
+      return is_refused ? SimBucket::Fault::kRefused : SimBucket::Fault::kNone;
+    };
+    create_link(*this, standby_, true);
+    await_resync();
+    fail_over(*this);
+    bucket.choose_fault = nullptr;
+    write(topic_);
+    expect(read_all(topic_) == 0, "the failback has moved the log start offset");
+    for (const auto& [id, loss] : watch.image().losses())
+      expect(loss->kind == meta::LossKind::kApplication, "the failback reports: " + loss->message);
+  }
+
   void fail_over(OperatedCluster& site) {
     proto::AlterMirrorsRequest request;
     request.set_link("link");
