@@ -70,6 +70,17 @@ std::string LinkAdmin::skipped_as(const std::string& name) {
   return "";
 }
 
+bool LinkAdmin::holds_offsets() {
+  std::string reason;
+  await_no_objection(target_.cluster.facts, "the status is not available", [&] {
+    const auto status = describe();
+    if (status) reason = status->sync().offsets_held_by();
+    return status ? "" : "nobody answers";
+  });
+  target_.world.trace("offsets are held", reason);
+  return !reason.empty();
+}
+
 void LinkAdmin::check_cause(const meta::Topic& topic, const PartitionStatus& status) {
   const PartitionLineage* lineage = watch_.view(target_, topic.name, status.partition()).lineage;
   bool has_cause = false;

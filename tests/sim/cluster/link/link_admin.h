@@ -25,6 +25,8 @@ class LinkAdmin : public LinkCommands {
   void attend_for(base::Duration span);
   // Returns the kind with which the status lists the name as skipped, or "".
   std::string skipped_as(const std::string& name);
+  // Returns whether the status has the warning of a promotion that groups may repeat records.
+  bool holds_offsets();
   // The source's topic with this ID may be gone from now on.
   void expect_deletion(const base::Uuid& id) { deleted_at_source_.insert(id); }
   // The compacted topic keeps its tombstones so briefly that a mirror may miss some.

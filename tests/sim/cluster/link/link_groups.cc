@@ -59,6 +59,9 @@ std::optional<client::CommittedOffset> LinkGroups::position_at_target(std::int32
       !leads_to(read, watch_.view(source_, kOrders, index).last)) {
     return std::nullopt;
   }
+  // An offset in the records that both have may be from before the takeover, and is lowered too.
+  const auto& mirror = source_.image().topic(kOrders)->mirror;
+  if (!mirror || read->leader_epoch < mirror->promoted_epoch.value()) return std::nullopt;
   return {{.offset = read->end, .leader_epoch = read->leader_epoch}};
 }
 
@@ -121,6 +124,8 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
                         static_cast<std::uint64_t>(offset));
   }
   if (offset < committed_before) wrong("is behind what its member committed,", committed_before);
+  // A former mirror raises a copied offset to its log's start, which skips nothing.
+  if (!view.is_mirror && std::max(offset, before) <= view.start) return;
   if (offset < before) wrong("was rewound from", before);
   if (offset > view.visible_max) wrong("is beyond the mirror's end", view.visible_max);
   if (place.first == following && view.promoted_at >= 0 && !view.is_mirror &&
@@ -141,7 +146,8 @@ std::string LinkGroups::difference() {
     const LeadersView& view = watch_.view(target_, kOrders, place.second);
     if (view.lineage == nullptr) continue;
     const std::int64_t expected = view.is_mirror ? offset : std::min(offset, view.promoted_at);
-    if (read_[place] == expected) continue;
+    if (read_[place] == expected || (may_repeat_ && read_[place] < expected)) continue;
+    if (!view.is_mirror && read_[place] > expected && read_[place] <= view.start) continue;
     const auto& mirror = target_.image().topic(kOrders)->mirror;
     if (mirror && mirror->state == meta::MirrorState::kFailedOver && read_[place] < expected)
       continue;

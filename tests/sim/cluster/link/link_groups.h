@@ -35,6 +35,8 @@ class LinkGroups {
   bool has_read() const { return finished_read_ >= wanted_read_; }
   // Returns how the first group's offsets at the mirror differ from the source's, or "".
   std::string difference();
+  // From now on, an offset that is behind the source's is no difference.
+  void expect_repeats() { may_repeat_ = true; }
   // Ends all checks and commits.
   void stop() {
     is_stopped_ = true;
@@ -61,6 +63,7 @@ class LinkGroups {
   TruncatedGroup truncated_;
   bool is_paused_ = false;
   bool is_waiting_ = false;
+  bool may_repeat_ = false;
   bool is_stopped_ = false;
   std::uint64_t started_reads_ = 0;
   std::uint64_t finished_read_ = 0;

@@ -225,6 +225,8 @@ bool add_idle_group(Site& source) {
 void check_skips_are_losses(Site& target, LogWatch& watch) {
   const base::Offset end(watch.view(target, kOrders, 0).skipped_to);
   const meta::Image& image = target.image();
+  // The idle group had then lost its place at the source before the copy began.
+  if (image.topic(kOrders)->mirror->first_offsets.front() > 0) return;
   const auto covers = [&](const meta::Loss* loss) { return loss->start < end && loss->end >= end; };
   if (end.value() == 0 ||
       std::ranges::any_of(meta::losses_of(image, image.topic(kOrders)->id, 0), covers))

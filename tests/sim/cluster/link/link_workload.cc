@@ -246,6 +246,7 @@ class Migration {
     groups_.read_again();
     if (!is_done || !sites_.insist("offsets cannot be read", [&] { return groups_.has_read(); }))
       return false;
+    if (!groups_.difference().empty() && admin_.holds_offsets()) groups_.expect_repeats();
     const std::string difference = groups_.difference();
     if (!difference.empty()) sites_.facts.wrong("after the promotion, " + difference);
     return sites_.await("the promotion is incomplete",

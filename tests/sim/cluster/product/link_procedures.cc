@@ -97,6 +97,10 @@ class Switchover {
     run_.await("the groups are not read", [&]() -> std::string {
       const base::Duration waited = world_.now() - time;
       const auto status = attend();
+      for (int i = 0; status && i < status->sync().skipped_size(); ++i) {
+        const auto& skipped = status->sync().skipped(i);
+        if (skipped.kind() == "group") return skipped.name() + ": " + skipped.reason();
+      }
       const auto age_ms = status ? admin::groups_age_ms(*status) : std::nullopt;
       if (age_ms && std::chrono::milliseconds(*age_ms) < waited) return "";
       return "no pass has ended " + (status ? status->sync().error() : "");
@@ -311,6 +315,7 @@ class Switchover {
         if (!std::ranges::all_of(topic.partitions(), admin::is_reported))
           return "a report is missing";
       }
+      if (status->link().reverse()) run_.expected_losses.insert(meta::LossKind::kApplication);
       for (const auto& topic : status->topics()) name_losses(topic);
       return "";
     });
