@@ -158,7 +158,9 @@ io::Task<void> add_progress(client::Client& client, meta::ImagePtr image,
     if (told != nullptr && told->copied_offset) {
       progress.set_copied(*told->copied_offset);
     } else if (topic.is_tiered() && previous[where].has_copied()) {
-      progress.set_copied(previous[where].copied());
+      // A log that a resync has emptied tells no copied offset either.
+      const std::int64_t copied = previous[where].copied();
+      progress.set_copied(progress.has_end() ? std::min(copied, progress.end()) : copied);
     } else if (told != nullptr && told->remote_segments == 0) {
       progress.set_copied(progress.start());
     }
