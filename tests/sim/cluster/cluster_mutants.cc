@@ -3,6 +3,7 @@
 // since, at one of the first seeds, which is then printed for the table below.
 //
 //   sim_cluster_mutants [--find] [DEFECT]      --find: looks for the first seed of each anew
+//   sim_cluster_mutants --verbose DEFECT       prints the trace of the known seed
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -13,6 +14,7 @@
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
 #include "tests/sim/cluster/owners/owners_workload.h"
+#include "tests/sim/cluster/product/product_workload.h"
 #include "tests/sim/cluster/restore/restore_workload.h"
 #include "tests/sim/cluster/share/share_workload.h"
 #include "tests/sim/cluster/tier/tiered_workloads.h"
@@ -81,7 +83,7 @@ constexpr Defect kDefects[] = {
     {"repairer-forgets-lost-segments", 1, sim::run_lost_segments},
     {"log-reads-across-gaps", 1, sim::run_lost_segments},
     {"log-misses-markers-in-gaps", 17, sim::run_lost_segments},
-    {"replica-joins-with-a-gap", 43, sim::run_lost_segments},
+    {"replica-joins-with-a-gap", 80, sim::run_lost_segments},
     {"recovery-believes-txn-indexes", 6, sim::run_lost_segments},
     {"gap-mixes-any-logs", 130, sim::run_lost_segments},
     {"gap-leaves-transactions-open", 27, sim::run_lost_segments},
@@ -94,7 +96,7 @@ constexpr Defect kDefects[] = {
     // followers
     {"follower-stalls-at-damage", 2, sim::run_rot},
     {"repl-keeps-what-it-gave-up", 3, sim::run_balance},
-    {"repl-fetches-before-flush", 3},
+    {"repl-fetches-before-flush", 4},
     {"quiet-partitions-wake-no-fetch", 2, sim::run_quiet},
     {"quiet-partitions-are-never-read", 2, sim::run_quiet},
     {"deletion-wakes-no-follower", 1, sim::run_quiet},
@@ -148,20 +150,18 @@ constexpr Defect kDefects[] = {
     {"link-keeps-producer-ids", 2, sim::run_link},
     {"link-keeps-epoch", 1, sim::run_link},
     {"link-leaves-transactions-open", 1, sim::run_link},
-    {"link-keeps-source-epochs-too-high", 4, sim::run_link},
-    {"follower-keeps-another-copy", 32, sim::run_link},
-    {"link-skips-gaps", 6, sim::run_link},
-    {"link-believes-any-start", 8, sim::run_link},
-    {"link-skips-to-any-start", 91, sim::run_link},
+    {"link-keeps-source-epochs-too-high", 1, sim::run_link},
+    {"link-skips-gaps", 23, sim::run_link},
+    {"link-believes-any-start", 1, sim::run_link},
+    {"link-skips-to-any-start", 366, sim::run_link},
     {"link-misses-tombstones", 13, sim::run_link},
-    {"link-ignores-divergence", 1, sim::run_link},
+    {"link-ignores-divergence", 2, sim::run_link},
     {"link-promotes-before-the-end", 1, sim::run_link},
-    {"link-ignores-direct-writes", 10, sim::run_link},
+    {"link-ignores-direct-writes", 2, sim::run_link},
     {"link-acknowledges-before-mirrored", 1, sim::run_link},
-    {"link-does-not-clamp-groups", 1, sim::run_link},
-    {"link-trusts-stored-offsets", 2, sim::run_link},
-    {"link-ignores-offset-epochs", 9, sim::run_link},
+    {"link-ignores-offset-epochs", 10, sim::run_link},
     {"link-rewinds-groups", 11, sim::run_link},
+    {"session-tells-watermark-once", 1, sim::run_link},
     // the ownership of the prefix
     {"tier-writes-without-lease", 7, sim::run_tiered_owners},
     {"tier-silence-means-stopped", 9, sim::run_tiered_owners},
@@ -187,12 +187,14 @@ constexpr Defect kDefects[] = {
     // share groups
     {"share-acknowledges-before-write", 1, sim::run_share},
     {"share-delivers-before-write", 1, sim::run_share},
-    {"share-new-leader-ignores-limit", 1, sim::run_share},
+    {"share-new-leader-ignores-limit", 2, sim::run_share},
     {"share-acquisition-not-written", 1, sim::run_share},
     {"share-lock-ends-at-once", 1, sim::run_share},
     {"share-archives-without-copy", 1, sim::run_share},
     {"share-group-leaves-its-state", 1, sim::run_share},
     {"share-group-keeps-the-dead", 1, sim::run_share},
+    {"share-lock-not-stored", 2, sim::run_share},
+    {"share-window-counts-finished", 2, sim::run_share},
     // tiered storage
     {"tier-copied-before-manifest", 1, sim::run_tiered_each_operation},
     {"tier-lists-before-claim", 1, sim::run_tiered_each_operation},
@@ -205,6 +207,7 @@ constexpr Defect kDefects[] = {
     {"tier-drops-while-the-bucket-works", 8, sim::run_tiered_operations},
     {"tier-trusts-a-restarted-log", 39, sim::run_tiered_operations},
     {"tier-failback-starts-over", 1, sim::run_tiered_failback},
+    {"tier-reports-resyncs-as-losses", 3, sim::run_tiered_failback},
     {"link-passes-gap-without-markers", 12, sim::run_tiered_gaps},
     {"txn-continues-after-lost-abort", 24, sim::run_tiered_unclean},
     {"txn-aborts-before-its-report", 7, sim::run_tiered_unclean},
@@ -213,6 +216,20 @@ constexpr Defect kDefects[] = {
     {"txn-markers-lack-numbers", 2, sim::run_tiered_unclean},
     {"tier-read-misses-later-markers", 1, sim::run_tiered},
     {"tier-recovery-drops-remote-epochs", 23, sim::run_tiered},
+    // all features together
+    {"recopy-ignores-removals", 24, sim::run_product},
+    {"tier-drops-without-a-loss", 6, sim::run_product},
+    {"tier-restore-takes-new-defaults", 11, sim::run_product},
+    {"tier-restore-keeps-newest-offsets", 16, sim::run_product},
+    {"link-promotes-open-transactions", 11, sim::run_product},
+    {"link-copies-offsets-early", 18, sim::run_product},
+    {"link-keeps-deleted-offsets", 15, sim::run_product},
+    {"verify-passes-any-lag", 78, sim::run_product},
+    {"link-acls-cover-own-groups", 17, sim::run_product},
+    {"link-ignores-share-groups", 11, sim::run_product},
+    {"share-group-skips-added-partitions", 9, sim::run_product},
+    {"redrive-sends-aborted", 6, sim::run_product},
+    {"share-window-counts-finished", 3, sim::run_product},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };
@@ -220,14 +237,15 @@ constexpr std::uint64_t kSeedsMax = 500;
 constexpr unsigned kSecondsMax = 100;  // of one seed
 
 // In a child each, as a defect may well abort.
-bool fails(const Defect& defect, std::uint64_t seed) {
+bool fails(const Defect& defect, std::uint64_t seed, bool verbose = false) {
   std::fflush(stdout);
   const pid_t child = ::fork();
   if (child == 0) {
-    ::close(2);  // the CHECKs of defects are noise
+    if (!verbose) ::close(2);  // the CHECKs of defects are noise
     ::alarm(kSecondsMax);
     base::active_mutant = defect.name;
     sim::World world(seed);
+    world.set_verbose(verbose);
     defect.workload(world);
     if (world.failed()) {
       std::printf("%-33s seed %3llu: %s\n", defect.name, static_cast<unsigned long long>(seed),
@@ -255,6 +273,7 @@ bool find(const Defect& defect) {
     std::printf("%-33s missed in %.1f s\n", defect.name, took);
     return false;
   }
+  if (fails({"without any defect", seed, defect.workload}, seed)) return false;
   std::printf("%-33s found at seed %llu in %.1f s\n", defect.name,
               static_cast<unsigned long long>(seed), took);
   return true;
@@ -264,10 +283,13 @@ bool find(const Defect& defect) {
 
 int main(int argc, char** argv) {
   bool find_anew = false;
+  bool verbose = false;
   std::string_view only;
   for (int i = 1; i < argc; ++i) {
     if (argv[i] == std::string_view("--find")) {
       find_anew = true;
+    } else if (argv[i] == std::string_view("--verbose")) {
+      verbose = true;
     } else {
       only = argv[i];
     }
@@ -275,7 +297,7 @@ int main(int argc, char** argv) {
   std::string missed;
   for (const Defect& defect : kDefects) {
     if (!only.empty() && only != defect.name) continue;
-    const bool found = (!find_anew && fails(defect, defect.seed)) || find(defect);
+    const bool found = (!find_anew && fails(defect, defect.seed, verbose)) || find(defect);
     if (!found) missed += std::string(" ") + defect.name;
   }
   if (!missed.empty()) std::printf("These defects were missed:%s\n", missed.c_str());
