@@ -90,8 +90,8 @@ constexpr std::int64_t producer_id_range(std::int64_t id) {
   return range < kFirstOwnProducerIdRange ? 0 : range;
 }
 
-// Strict credentials must name their source, and keep their secrets in their directory. Only the
-// addresses for which a link has used them since before base::kLossLevel are exempt.
+// Strict credentials must name their source. That holds when a link would send credentials that are
+// in use to an address that their first link does not have.
 bool needs_strict_credentials(const Link& link, const Links& existing, int level);
 
 Link link_of(const proto::LinkRecord& record);
