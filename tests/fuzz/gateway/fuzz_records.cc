@@ -36,7 +36,7 @@ void check_json_scanner(std::string_view json) {
 void check_queue_request(const http::Request& request) {
   const auto receive = gateway::parse_receive_query(request);
   CHECK(receive ? receive->count_max > 0 : receive.error().code == 400);
-  const auto query = gateway::parse_receipts_query(request, true);
+  const auto query = gateway::parse_receipts_query(request, client::Acknowledgement::kRenew);
   if (!query) return;
   CHECK(std::ssize(query->receipts) <= gateway::kQueueRecordsMax);
   for (const std::string& text : query->receipts) {

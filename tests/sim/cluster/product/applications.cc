@@ -41,6 +41,7 @@ io::Task<Try<Contents>> read_topic(client::Client& kafka, Ledger& ledger, std::s
   const auto info = co_await kafka.topic(topic);
   CO_RETURN_IF_ERROR(info);
   std::vector<client::OffsetQuery> queries;
+  queries.reserve(info->partitions.size());
   for (std::int32_t index = 0; index < std::ssize(info->partitions); ++index)
     queries.push_back({index, client::kLatest});
   const auto stable = co_await client::list_offsets(kafka, *info, queries, true);

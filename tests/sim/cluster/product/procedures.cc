@@ -104,6 +104,7 @@ void move_replicas(Deployment& run) {
   // Going through two replicas makes a new copy even if there are only three brokers.
   for (const std::size_t count : {2UZ, 3UZ}) {
     std::vector<std::int32_t> brokers;
+    brokers.reserve(region.cluster.brokers.size());
     for (const auto& each : region.cluster.brokers) brokers.push_back(each->id());
     for (std::int32_t& each : brokers) std::swap(each, any_of(run, brokers));
     brokers.resize(count);
