@@ -129,8 +129,8 @@ void Deployment::finish(client::Client& kafka, io::Task<void> task) {
   io::spawn(std::move(task), [&is_done] { is_done = true; });
   const auto has_ended = [&is_done] { return is_done; };
   if (has_faults_ && random.chance(1, 4)) {
-    const std::chrono::microseconds patience(random.below(std::uint64_t{500} << random.below(9)));
-    if (!world.run_until(has_ended, patience)) kafka.cancel();
+    const std::chrono::microseconds timeout(random.below(std::uint64_t{500} << random.below(9)));
+    if (!world.run_until(has_ended, timeout)) kafka.cancel();
   }
   if (world.run_until(has_ended, std::chrono::seconds(120))) return;
   facts.no_progress("a command does not end");
