@@ -36,7 +36,6 @@ struct Link {
   std::string source_cluster_id;
   std::vector<std::string> retired_topics;
   bool tier_mirrors = false;
-  bool strict_credentials = false;
   friend bool operator==(const Link&, const Link&) = default;
 };
 using Links = std::map<std::string, Link, std::less<>>;
@@ -89,10 +88,6 @@ constexpr std::int64_t producer_id_range(std::int64_t id) {
   const std::int64_t range = id >> kProducerIdRangeBits;
   return range < kFirstOwnProducerIdRange ? 0 : range;
 }
-
-// Strict credentials must name their source. That holds when a link would send credentials that are
-// in use to an address that their first link does not have.
-bool needs_strict_credentials(const Link& link, const Links& existing, int level);
 
 Link link_of(const proto::LinkRecord& record);
 proto::LinkRecord record_of(const Link& link);

@@ -4,27 +4,11 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/level.h"
 #include "common/meta/access.h"
 #include "common/meta/link.h"
 #include "common/meta/records.h"
 
 namespace meta {
-
-bool needs_strict_credentials(const Link& link, const Links& existing, int level) {
-  if (link.credentials.empty() || level < base::kLossLevel) return false;
-  const auto uses_them = [&](const auto& each) {
-    return each.second.credentials == link.credentials;
-  };
-  if (std::ranges::none_of(existing, uses_them)) return false;
-  return std::ranges::none_of(existing, [&](const auto& each) {
-    const Link& other = each.second;
-    return !other.strict_credentials && other.credentials == link.credentials &&
-           std::ranges::all_of(link.source, [&](const std::string& address) {
-             return std::ranges::count(other.source, address) > 0;
-           });
-  });
-}
 
 Link link_of(const proto::LinkRecord& record) {
   const auto list = [](const auto& texts) {
@@ -44,8 +28,7 @@ Link link_of(const proto::LinkRecord& record) {
           .reverse = record.reverse(),
           .source_cluster_id = record.source_cluster_id(),
           .retired_topics = list(record.retired_topics()),
-          .tier_mirrors = record.tier_mirrors(),
-          .strict_credentials = record.strict_credentials()};
+          .tier_mirrors = record.tier_mirrors()};
 }
 
 proto::LinkRecord record_of(const Link& link) {
@@ -60,7 +43,6 @@ proto::LinkRecord record_of(const Link& link) {
   record.set_acls(link.acls);
   record.set_forward_writes(link.forward_writes);
   record.set_tier_mirrors(link.tier_mirrors);
-  record.set_strict_credentials(link.strict_credentials);
   record.set_bytes_per_second(link.bytes_per_second);
   record.set_paused(link.paused);
   record.set_reverse(link.reverse);

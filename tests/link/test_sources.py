@@ -178,10 +178,9 @@ def keep_an_unlisted_source(old: Path, sites: Sites) -> None:
         direct = f"127.0.0.1:{source.ports['PLAINTEXT']}"
         write(direct, ["orders"], 3)
         link.await_same_logs(direct, ["orders"])
-        refusal = "bootstrap.servers is missing"
-        check(refusal in link.run("update", "--source", direct, code=1), "a preview of another address is refused")
-        link.run("update", "--source", direct, "--no-check")
-        link.until("the link is refused", lambda: refusal in "".join(link.json("status", code=None)["errors"]))
+        address = f"127.0.0.1:{source.ports['SASL_PLAINTEXT']}"
+        said = link.run("update", "--source", f"{address},{address.replace('127.0.0.1', 'localhost')}")
+        check("bootstrap.servers" in said, f"a further address gets no warning: {said}")
 
 
 def protect_own_clients(sites: Sites, is_kafka: bool = False) -> None:

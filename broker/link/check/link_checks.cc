@@ -84,8 +84,6 @@ void LinkChecks::answer(std::string_view method, std::string request,
   const bool is_preview = method == proto::methods::kPreviewLink.name;
   auto link = is_preview ? link_to_preview(request) : link_to_verify(request, *node_.image());
   if (!link) return done(std::move(link.error()));
-  const auto image = node_.image();
-  link->strict_credentials = meta::needs_strict_credentials(*link, *image->links(), image->level());
   const std::uint64_t id = ++last_call_;
   calls_[id] = std::make_shared<Call>(is_preview, std::move(request), *link, std::move(done));
   calls_[id]->timeout.on_fire(

@@ -325,8 +325,7 @@ OrReason<SourceSecurityPtr> SourceCredentials::load_text(const std::string& text
   RETURN_IF_ERROR(all);
   const auto settings = Settings::from(*all);
   RETURN_IF_ERROR(settings);
-  const bool must_list = settings->is_cloud() || ((link.strict_credentials || options_.is_strict) &&
-                                                  settings->client.mechanism);
+  const bool must_list = settings->is_cloud() || (options_.is_strict && settings->client.mechanism);
   RETURN_IF_ERROR(check_source_is_listed(*all, link, must_list));
   if (options_.is_strict || settings->is_cloud())
     RETURN_IF_ERROR(check_secrets_are_inside(settings->client, options_.directory));

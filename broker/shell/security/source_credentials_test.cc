@@ -37,12 +37,10 @@ class SourceCredentialsTest : public testing::Test {
   }
   std::expected<SourceSecurityPtr, std::string> load(const std::string& text) {
     write("old.properties", text);
-    return credentials.load(
-        {.source = {"Source.invalid:9092"}, .credentials = "old", .strict_credentials = is_strict});
+    return credentials.load({.source = {"Source.invalid:9092"}, .credentials = "old"});
   }
 
   const std::string directory = new_directory();
-  bool is_strict = false;
   host::SystemClock clock;
   base::SilentDiag diag;
   SourceCredentials credentials{
@@ -149,8 +147,6 @@ TEST_F(SourceCredentialsTest, ConfinesSecrets) {
   EXPECT_EQ(strict_error(listed + directory + "/token"), "");
   EXPECT_EQ(strict_error("security.protocol=SSL"), "");
   EXPECT_TRUE(load(plain + "token").value()->may_go_anywhere);
-  is_strict = true;
-  EXPECT_THAT(error_in(load(plain + "token")), HasSubstr("bootstrap.servers is missing"));
   std::filesystem::remove_all(outside);
 }
 

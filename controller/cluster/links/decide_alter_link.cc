@@ -145,8 +145,6 @@ Verdict<void> create_link(const proto::LinkRecord& link, const meta::Image& imag
   // The conversion drops `removed`, and the fields that this release does not know.
   meta::Link created = meta::link_of(link);
   created.retired_topics.clear();
-  created.strict_credentials =
-      meta::needs_strict_credentials(created, *image.links(), image.level());
   *out.emplace_back().mutable_link() = meta::record_of(created);
   return {};
 }
@@ -172,7 +170,6 @@ Verdict<void> update_link(const proto::LinkRecord& link, const meta::Image& imag
   }
   after.source_cluster_id = (*before)->source_cluster_id;
   after.retired_topics = (*before)->retired_topics;
-  after.strict_credentials = meta::needs_strict_credentials(after, *image.links(), image.level());
   if (after != **before) *out.emplace_back().mutable_link() = meta::record_of(after);
   return {};
 }

@@ -46,10 +46,6 @@ TEST_F(DecideLinks, RefusesBadSettings) {
   link.groups = {"any group!*"};
   EXPECT_EQ(alter(AlterLink::CREATE, link), ErrorCode::kNone) << last_message;
   EXPECT_EQ(*image->link("other"), link);
-  link.name = "third";
-  link.source = {"elsewhere:9092"};
-  EXPECT_EQ(alter(AlterLink::CREATE, link), ErrorCode::kNone) << last_message;
-  EXPECT_TRUE(image->link("third")->strict_credentials);
 }
 
 // Goal: names are unique, their number is bounded, and a dry run writes nothing.
