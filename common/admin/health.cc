@@ -46,6 +46,8 @@ std::string kind_of(proto::FindingKind kind) {
       return "mirror-stopped";
     case proto::FINDING_KIND_LINK_PAUSED:
       return "link-paused";
+    case proto::FINDING_KIND_LINK_UNAVAILABLE:
+      return "link-unavailable";
     default:
       return "other";
   }
@@ -80,6 +82,7 @@ std::string command_for(const Finding& finding) {
       {"records-lost", "loss list"},
       {"mirror-stopped", "link list"},
       {"link-paused", "link list"},
+      {"link-unavailable", "link list"},
       {"moving", "balance status"},
       {"broker-draining", "balance status"},
       {"leader-not-preferred", "partition elect"},

@@ -117,7 +117,7 @@ def verify_mirrors_that_stand(sites: Sites) -> None:
     check("link-paused" in here.run("cluster", "health", "--json"), "the health does not name the pause")
     source.stop()
     link.run("resume")
-    link.until("an unreachable source", lambda: "mirror-stopped" in here.run("cluster", "health", "--json", code=1))
+    link.until("an unreachable source", lambda: "link-unavailable" in here.run("cluster", "health", "--json"))
     if sites.long:
         check("cannot be verified" in link.run("verify", code=1), "the unreachable source is not named")
 

@@ -322,9 +322,7 @@ def a_dead_letter_is_blocked(watched: Watched) -> str:
 
 def the_source_dies(watched: Watched) -> str:
     link.lose_source(watched.source, watched.prometheus)
-    note = watched.until_firing(FAULTS["source"])
-    watched.dev.run("link", "pause", "old")  # A link without its source fails the later checks of health.
-    return note
+    return watched.until_firing(FAULTS["source"])
 
 
 def the_bucket_dies(watched: Watched) -> str:

@@ -35,10 +35,16 @@ std::optional<std::string> why_mirror_stands(const proto::MirrorPartitionStatus&
   return std::nullopt;
 }
 
-// The finding has no message if all is well.
+bool needs_operator(const proto::MirrorPartitionStatus& status) {
+  using Status = proto::MirrorPartitionStatus;
+  return status.problem() != Status::NONE && status.problem() != Status::UNAVAILABLE;
+}
+
+// The finding has no message if all is well. A source that is down does not fail the check, because
+// scripts ask whether the standby is healthy before they fail over to it.
 proto::ClusterHealthReply::Finding examine_link(const proto::DescribeLinksReply::Link& link) {
   proto::ClusterHealthReply::Finding finding;
-  finding.set_kind(proto::FINDING_KIND_MIRROR_STOPPED);
+  finding.set_kind(proto::FINDING_KIND_LINK_UNAVAILABLE);
   finding.set_broker_id(-1);
   const bool is_paused = link.link().paused();
   const std::string& error = link.errors().empty() ? link.sync().error() : link.errors(0).error();
@@ -48,6 +54,10 @@ proto::ClusterHealthReply::Finding examine_link(const proto::DescribeLinksReply:
     for (const proto::MirrorPartitionStatus& status : topic.partitions()) {
       const auto why = why_mirror_stands(status, is_paused);
       if (!why) continue;
+      if (needs_operator(status) && finding.kind() != proto::FINDING_KIND_MIRROR_STOPPED) {
+        finding.set_kind(proto::FINDING_KIND_MIRROR_STOPPED);
+        first.clear();
+      }
       if (first.empty())
         first = topic.name() + "-" + std::to_string(status.partition()) + ". " + *why;
       finding.set_count(finding.count() + 1);

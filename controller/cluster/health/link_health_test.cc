@@ -46,6 +46,12 @@ TEST_F(LinkHealth, TellsAPauseFromAProblem) {
   update();
   report([](Status& status) { status.set_problem(Status::UNAVAILABLE); });
   EXPECT_EQ(finding().kind(), proto::FINDING_KIND_LINK_PAUSED);
+  link.paused = false;
+  update();
+  report([](Status& status) { status.set_problem(Status::UNAVAILABLE); });
+  EXPECT_EQ(finding().kind(), proto::FINDING_KIND_LINK_UNAVAILABLE);
+  link.paused = true;
+  update();
   report([](Status& status) { status.set_problem(Status::TRUNCATED); });
   EXPECT_EQ(finding().kind(), proto::FINDING_KIND_MIRROR_STOPPED);
 }
