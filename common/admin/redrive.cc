@@ -181,7 +181,10 @@ io::Task<Try<void>> Redrive::read_letters() {
   });
   if (!read) co_return std::unexpected(read.error());
   // A leader that fails while it writes a dead letter leaves it to its successor to write again.
-  std::ranges::sort(letters_, {}, origin_of);
+  // The one that says most stays.
+  std::ranges::sort(letters_, {}, [](const DeadLetter& letter) {
+    return std::tuple(origin_of(letter), !letter.is_aborted.has_value(), !letter.has_copy);
+  });
   const auto repeated = std::ranges::unique(letters_, {}, origin_of);
   letters_.erase(repeated.begin(), repeated.end());
   is_original_.assign(letters_.size(), false);
@@ -332,6 +335,8 @@ void Redrive::add(client::BufferedProducer& producer, const DeadLetter& letter,
     return skip(letter, origin_text(letter) + " belongs to an aborted transaction");
   if (original == nullptr && !letter.has_copy)
     return skip(letter, origin_text(letter) + " is gone, and the dead letter has no copy");
+  if (original == nullptr && !letter.is_aborted.has_value() && options_.skips_unverified)
+    return skip(letter, origin_text(letter) + " is gone, and may have been aborted");
   if (options_.is_dry_run) return count_sent(letter, original != nullptr);
   client::OutgoingRecord record{
       .key = letter.key, .value = letter.value, .headers = letter.headers};

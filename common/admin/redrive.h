@@ -47,6 +47,8 @@ class Redrive {
   struct Options {
     bool is_dry_run = false;            // It then counts, and neither produces nor commits.
     std::optional<std::int64_t> limit;  // It ends after so many dead letters.
+    // It skips the copies that do not say whether their original was aborted, if that is gone.
+    bool skips_unverified = false;
   };
   struct Outcome {
     std::int64_t originals = 0;  // These were sent from their topic, with their headers.

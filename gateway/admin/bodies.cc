@@ -256,16 +256,16 @@ Try<Preview> read_preview(const Json& body) {
   return in.result(std::move(preview));
 }
 
-Try<RedriveEnds> read_redrive_ends(const Json& body) {
+Try<RedriveBody> read_redrive(const Json& body) {
   BodyReader in;
-  in.expect_object(body, {"ends"});
-  RedriveEnds ends;
-  if (!has(body, "ends")) return in.result(std::move(ends));
+  in.expect_object(body, {"ends", "skip_unverified"});
+  RedriveBody asked{.skips_unverified = in.flag(body, "skip_unverified")};
+  if (!has(body, "ends")) return in.result(std::move(asked));
   for (const Json& item : in.array(body, "ends")) {
     in.expect_object(item, {"topic", "partition", "end_offset"});
-    in.partition_in(ends, item) = in.integer(item, "end_offset", 0, INT64_MAX);
+    in.partition_in(asked.ends, item) = in.integer(item, "end_offset", 0, INT64_MAX);
   }
-  return in.result(std::move(ends));
+  return in.result(std::move(asked));
 }
 
 Try<Reassignments> read_reassignments(const Json& body) {

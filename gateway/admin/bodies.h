@@ -52,7 +52,11 @@ Try<Preview> read_preview(const Json& body);
 // Where a redrive ends in each partition of the dead-letter topic. An empty map stands for the
 // current ends.
 using RedriveEnds = std::map<TopicPartition, std::int64_t>;
-Try<RedriveEnds> read_redrive_ends(const Json& body);
+struct RedriveBody {
+  RedriveEnds ends;
+  bool skips_unverified = false;
+};
+Try<RedriveBody> read_redrive(const Json& body);
 
 // A partition without replicas has its reassignment cancelled.
 using Reassignments = std::map<TopicPartition, std::optional<std::vector<std::int32_t>>>;

@@ -115,13 +115,14 @@ Page list_in_flight(Context& context) {
 // A long redrive takes several requests. Each passes on the ends of the first, so that a record
 // that fails again meanwhile is not sent again.
 Page redrive_dead_letters(Context& context) {
-  const auto ends = context.body(read_redrive_ends);
-  if (!ends) co_return std::unexpected(ends.error());
-  auto plan = co_await plan_group_redrive(context, *ends);
+  const auto asked = context.body(read_redrive);
+  if (!asked) co_return std::unexpected(asked.error());
+  auto plan = co_await plan_group_redrive(context, asked->ends);
   if (!plan) co_return std::unexpected(plan.error());
   Json page;
   page["ends"] = redrive_ends_json(*plan);
-  admin::Redrive redrive(context.changes, std::move(*plan), {});
+  admin::Redrive redrive(context.changes, std::move(*plan),
+                         {.skips_unverified = asked->skips_unverified});
   const base::Instant until = context.changes.now() + kRedriveTime;
   client::Try<void> good;
   while (good && !redrive.is_finished() && context.changes.now() < until)

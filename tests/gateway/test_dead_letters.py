@@ -81,6 +81,23 @@ def aborted_records(stack: Stack, copies: bool) -> None:
     equal(topic.values(), ["commit"] * (1 if copies else 2), "the committed records")
 
 
+def unverified_copies(stack: Stack) -> None:
+    """The originals are gone. Both have a copy as earlier releases wrote it, and the second also a current one."""
+    topic, queue, letters = queue_with_letters(stack, "letters-earlier", True)
+    queue.receive()
+    origin = {"__dlq.errors.group": queue.group, "__dlq.errors.topic": topic.name, "__dlq.errors.partition": "0"}
+    copies = [{"value": offset, "headers": {**origin, "__dlq.errors.offset": offset, **outcome}}
+              for offset, outcome in (("7", {}), ("8", {}), ("8", {"__dlq.moldau.aborted": "true"}))]
+    letters.add(*copies)
+    done = stack.gateway.call("POST", f"/console/api/groups/{queue.group}/redrive", {"skip_unverified": True})
+    equal(done["skipped"], 2, "what the console skips")
+    redrive = functools.partial(stack.commands.run, "group", "redrive", queue.group, "--from=beginning", "-y", code=1)
+    check("may have been aborted" in redrive("--skip-unverified"), "the skipped copy is named")
+    equal(topic.values(), [], "the records with the option")
+    check("--skip-unverified" in redrive(), "the warning names the option")
+    equal(topic.values(), ["7"], "the records without the option")
+
+
 def refused_redrive(stack: Stack) -> None:
     """The group reads two topics, and the later one in the redrive's order has an open transaction."""
     topic, queue, letters = queue_with_letters(stack, "letters-open", False)
@@ -155,6 +172,7 @@ def run_dead_letters(suite: Suite, stack: Stack) -> None:
     suite.run("dead letters: a copy has the reason, the headers and a large value", lambda: whole_copies(stack))
     suite.run("dead letters: aborted originals are not redriven", lambda: aborted_records(stack, False))
     suite.run("dead letters: aborted copies are not redriven", lambda: aborted_records(stack, True))
+    suite.run("dead letters: copies without an outcome can be skipped", lambda: unverified_copies(stack))
     suite.run("dead letters: a redrive that must be repeated sends nothing", lambda: refused_redrive(stack))
     suite.run("dead letters: they do not go round in circles", lambda: circles(stack))
     suite.run("dead letters: the ACLs of whoever configured them apply", lambda: permissions(stack))

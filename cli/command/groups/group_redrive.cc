@@ -52,10 +52,10 @@ void report_redrive(const RedriveOptions& options, const std::string& topic,
   const admin::Redrive::Outcome& outcome = redrive.outcome();
   for (const std::string& reason : outcome.reasons) context.remark("warning: " + reason);
   if (outcome.unverified_copies > 0) {
-    context.remark(
-        fmt::format("warning: for {} of Kafka or an earlier release, the original is gone, so its "
-                    "headers and whether it was aborted are unknown",
-                    counted(outcome.unverified_copies, "dead letter")));
+    context.remark(fmt::format(
+        "warning: for {} of Kafka or an earlier release, the original is gone, so its "
+        "headers and whether it was aborted are unknown; --skip-unverified leaves out such copies",
+        counted(outcome.unverified_copies, "dead letter")));
   }
   if (context.json()) {
     Json json;
@@ -80,6 +80,21 @@ void report_redrive(const RedriveOptions& options, const std::string& topic,
   context.print(text + "\n");
 }
 
+// The warning of the report comes too late for somebody who is asked to confirm.
+std::string unverified_note(const RedriveOptions& options, const admin::RedrivePlan& plan,
+                            Cluster& cluster) {
+  if (options.yes || options.how.skips_unverified) return {};
+  admin::Redrive trial(cluster.client(), plan, {.is_dry_run = true, .limit = options.how.limit});
+  // The redrive itself reports an error, after it has sent what precedes it.
+  bool is_good = true;
+  while (is_good && !trial.is_finished())
+    is_good = cluster.run(trial.run_round(Context::now())).has_value();
+  const std::int64_t count = trial.outcome().unverified_copies;
+  if (is_good && count == 0) return {};
+  return fmt::format("{} may be from aborted transactions, which --skip-unverified leaves out. ",
+                     is_good ? counted(count, "dead letter") : "Some dead letters");
+}
+
 void confirm_redrive(const RedriveOptions& options, const admin::RedrivePlan& plan,
                      Context& context) {
   std::string notes;
@@ -97,6 +112,7 @@ void confirm_redrive(const RedriveOptions& options, const admin::RedrivePlan& pl
   const std::int64_t count = std::min(plan.remaining(), options.how.limit.value_or(INT64_MAX));
   // With --from, even a redrive that sends nothing can change the progress.
   if (options.how.is_dry_run || (count == 0 && options.from.empty())) return;
+  notes += unverified_note(options, plan, context.cluster());
   const std::string what =
       fmt::format("up to {} of group {}", counted(count, "dead letter"), options.group);
   context.confirm(
@@ -150,6 +166,8 @@ void add_redrive_command(CLI::App& group, Context& context) {
       ->add_option("--dead-letter-topic", options->topic,
                    "Read this topic instead of the one in the group's configs")
       ->type_name("TOPIC");
+  command->add_flag("--skip-unverified", options->how.skips_unverified,
+                    "Skip the copies that may be from aborted transactions");
   command->add_flag("--dry-run", options->how.is_dry_run,
                     "Count the dead letters without sending them");
   command->add_flag("-y,--yes", options->yes, "Do not ask for confirmation");

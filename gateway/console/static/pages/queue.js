@@ -3,7 +3,7 @@
 import { call, path } from "../lib/api.js";
 import { fill, h } from "../lib/dom.js";
 import { count, duration, number, words } from "../lib/format.js";
-import { dialog } from "../lib/forms.js";
+import { checkbox, dialog, input } from "../lib/forms.js";
 import { fromServer, list } from "../lib/table.js";
 import { refresh } from "../lib/view.js";
 import { changeButton, empty, link, muted, notice, status } from "../lib/widgets.js";
@@ -59,6 +59,7 @@ function redrive({ name, dead_letters: letters }) {
   let skipped = 0;
   /** @type {string[]} */
   const reasons = [];
+  const skips = input({ checked: true });
   const { form, submit } = dialog({
     title: "Redrive the dead letters?",
     submit: "Redrive",
@@ -66,11 +67,13 @@ function redrive({ name, dead_letters: letters }) {
       "Every group that reads that topic will receive it."),
       letters?.has_progress === false &&
         h("p", {}, "No progress of an earlier redrive is stored, so this one starts at the oldest dead letter."),
+      checkbox("Skip copies that may be from aborted transactions", skips),
       report],
     async action() {
       for (let remaining = 1; remaining > 0 && form.isConnected;) {
         /** @type {Redriven} */
-        const done = await call("POST", path`/console/api/groups/${name}/redrive`, { body: { ends } });
+        const done = await call("POST", path`/console/api/groups/${name}/redrive`,
+          { body: { ends, skip_unverified: skips.checked } });
         ({ ends, remaining } = done);
         sent += done.originals + done.copies;
         skipped += done.skipped;
