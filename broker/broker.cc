@@ -12,6 +12,7 @@
 #include "broker/coordination/share_state_client.h"
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/dead_letter/dead_letter_writer.h"
+#include "broker/dead_letter/unchecked_groups.h"
 #include "broker/link/links.h"
 #include "broker/link/promotion_lookup.h"
 #include "broker/log/directories/log_directories.h"
@@ -202,6 +203,7 @@ void Broker::begin() {
       node_.broker_id,
       [this](const meta::ImagePtr& before, const meta::ImagePtr& after, const meta::Delta& delta) {
         access_control_->on_change(*after, delta);
+        warn_of_unchecked_groups(node_, *before, *after);
         losses_.on_change(*before, *after, delta, home().now());
         producer_ids_->on_change(*before, *after);
         hosting_->on_change(after, delta);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/dead_letter/unchecked_groups.h"
 #include "broker/share/share_partitions.h"
 #include "broker/test_share_api.h"
 #include "common/wire/msg/delete_groups_request.h"
@@ -207,6 +208,19 @@ TEST_F(ShareApi, ArchivesOnlyWithADeadLetter) {
   world.run_for(10s);
   EXPECT_EQ(describe().start_offset, 2);
   EXPECT_EQ(node.broker()->node().partitions->find("dlq.t", 0)->bounds().visible.value(), 2);
+}
+
+// Goal: dead letters that name no user are reported until somebody configures them again.
+TEST_F(ShareApi, ReportsUncheckedDeadLetters) {
+  const auto unchecked = [&] {
+    return find_unchecked_groups(node.broker()->node(), *node.broker()->node().image()).count;
+  };
+  configure("errors.deadletterqueue.topic.name", "dlq.t");
+  EXPECT_EQ(unchecked(), 0u);
+  start({{"authorizer.class.name", {"moldau"}}, {"super.users", {"User:ANONYMOUS"}}});
+  EXPECT_EQ(unchecked(), 1u);
+  configure("errors.deadletterqueue.topic.name", "dlq.t");
+  EXPECT_EQ(unchecked(), 0u);
 }
 
 // Goal: a topic's permission is checked in every request, also if only the session names the topic,

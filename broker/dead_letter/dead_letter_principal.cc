@@ -11,7 +11,7 @@ constexpr std::string_view kBeforePrincipalHost = " from ";
 
 std::optional<DeadLetterPrincipal> DeadLetterPrincipal::of(const config::Overrides& group) {
   const auto found = group.find(kDeadLetterPrincipalConfig);
-  if (found == group.end()) return std::nullopt;
+  if (found == group.end() || found->second == kUnrestrictedPrincipal) return std::nullopt;
   const std::string& text = found->second;
   const std::size_t at = text.rfind(kBeforePrincipalHost);
   if (at == std::string::npos) return DeadLetterPrincipal{.principal = text};

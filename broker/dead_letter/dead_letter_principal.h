@@ -15,6 +15,8 @@ namespace broker {
 
 // Only brokers and super users choose this config's value.
 inline constexpr std::string_view kDeadLetterPrincipalConfig = "moldau.share.dead.letter.principal";
+// It has this value if a super user has configured the dead letters.
+inline constexpr std::string_view kUnrestrictedPrincipal = "unrestricted";
 
 // What the broker is about to do in the user's name.
 struct DeadLetterAccess {

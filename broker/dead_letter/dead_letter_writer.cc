@@ -18,7 +18,6 @@
 #include "broker/replication/broker_peers.h"
 #include "broker/tier/read/tiered_reader.h"
 #include "common/base/check.h"
-#include "common/base/mutant.h"
 #include "common/config/share_group_config.h"
 #include "common/config/topic_config.h"
 #include "common/config/unthrottled.h"
@@ -59,7 +58,7 @@ wire::Error check_dead_letter_name(const config::ShareGroupConfig& group) {
 wire::Error check_dead_letter_access(Node& node, const config::Overrides& group,
                                      const DeadLetterAccess& access) {
   const auto user = DeadLetterPrincipal::of(group);
-  if (!user || MUTANT("dead-letters-ignore-acls")) return {};
+  if (!user) return {};
   return user->check(node.access_control->permissions_of(user->principal, user->host), access);
 }
 

@@ -355,7 +355,7 @@ void add_broker_metrics(host::Metrics& metrics, Broker& broker, bool kafka_names
   if (broker.node().tiering != nullptr) add_tiered_space(metrics, broker);
   add_groups(metrics, broker);
   add_group_metrics(metrics, broker);
-  add_share_partition_metrics(metrics, *broker.node().shares);
+  add_share_partition_metrics(metrics, broker.node());
   add_transactions(metrics, broker);
   add_share_coordinators(metrics, broker);
   for (const auto& reactor : broker.node().reactors) add_reactor(metrics, *reactor->stats);

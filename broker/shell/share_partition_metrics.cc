@@ -10,7 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "broker/dead_letter/unchecked_groups.h"
 #include "broker/share/core/limits.h"
+#include "broker/share/share_partitions.h"
 
 namespace broker::shell {
 namespace {
@@ -97,7 +99,16 @@ void add_backlog_metrics(host::Metrics& metrics,
 
 }  // namespace
 
-void add_share_partition_metrics(host::Metrics& metrics, const SharePartitions& shares) {
+void add_share_partition_metrics(host::Metrics& metrics, const Node& node) {
+  metrics.gauges("moldau_share_dead_letters_unchecked",
+                 "It is 1 for a group whose dead letters are written without ACLs, because its "
+                 "configs name no user. Beyond 100 groups, the rest is summed with an empty label.",
+                 [&node](const host::Metrics::Emit& emit) {
+                   const UncheckedGroups found = find_unchecked_groups(node, *node.image());
+                   for (const auto& group : found.names) emit({{"group", group}}, 1);
+                   emit({{"group", ""}}, static_cast<double>(found.count - found.names.size()));
+                 });
+  const SharePartitions& shares = *node.shares;
   add_share_counters(metrics, shares.stats());
   const auto queues = std::make_shared<std::vector<QueueGauges>>();
   metrics.before_scrape([&shares, queues] { *queues = with_bounded_labels(shares.gauges()); });

@@ -146,6 +146,8 @@ FIRES = {
     # The series begins with its first drop.
     "MoldauQueueRecordsDropped": ([queue("records_dropped_total", "_x15 1x45", ',cause="removed"')], 15,
                                   [queue("records_dropped_total", "3x60", ',cause="removed"')]),
+    "MoldauDeadLettersUnchecked": ([queue("dead_letters_unchecked", "1x60")], 5,
+                                   [queue("dead_letters_unchecked", "0x60")]),
     "MoldauDeadLettersBlocked": ([queue("dead_letters_blocked", "3x60")], 5, [queue("dead_letters_blocked", "0x60")]),
     "MoldauShareStateFailing": ([node("moldau_share_write_failures_total", "0+6x60")], 6,
                                 [node("moldau_share_write_failures_total", "0 0 9 9x57")]),

@@ -11,6 +11,7 @@
 #include "broker/dead_letter/dead_letter_principal.h"
 #include "common/base/level.h"
 #include "common/base/text.h"
+#include "common/config/security_config.h"
 #include "proto/controller.pb.h"
 
 namespace broker::api {
@@ -60,9 +61,11 @@ void name_dead_letter_principal(const Context& context, std::vector<Config>& con
                 [](const Config& each) { return each.name == kDeadLetterPrincipalConfig; });
   if (!change.takes_over || context.node.image()->level() < base::kLossLevel) return;
   Config config{.name = std::string(kDeadLetterPrincipalConfig)};
-  if (!context.may.everything() && change.topic != "") {
-    config.value =
-        DeadLetterPrincipal{"User:" + context.caller.user(), context.caller.host()}.to_string();
+  if (context.node.config.security->has_authorizer && change.topic != "") {
+    config.value = context.may.everything()
+                       ? std::string(kUnrestrictedPrincipal)
+                       : DeadLetterPrincipal{"User:" + context.caller.user(), context.caller.host()}
+                             .to_string();
     configs.push_back(std::move(config));
   } else if constexpr (IncrementalConfig<Config>) {
     config.config_operation = proto::CONFIG_OP_DELETE;

@@ -321,6 +321,15 @@ groups:
           description: "The records are kept, and their partitions stop delivering once the window is full. `moldau group describe` shows the cause."
           runbook: docs/operations/alerts.md#moldaudeadlettersblocked
           runbook_url: docs/operations/alerts.md#moldaudeadlettersblocked
+      - alert: MoldauDeadLettersUnchecked
+        expr: max by (namespace, moldau_cluster, group) (moldau_share_dead_letters_unchecked) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "No ACLs apply to the dead letters of group {{ $labels.group }}"
+          description: "Its configs do not say who chose the dead-letter topic. Review them, and set moldau.share.dead.letter.principal."
+          runbook: docs/operations/alerts.md#moldaudeadlettersunchecked
+          runbook_url: docs/operations/alerts.md#moldaudeadlettersunchecked
       - alert: MoldauShareStateFailing
         expr: sum by (namespace, moldau_cluster, pod) (rate(moldau_share_write_failures_total[2m])) > 0
         for: 5m
