@@ -41,12 +41,12 @@ io::IoResult<const DecodedBatch*> BatchCache::decode(const PartitionId& partitio
   const Key key{partition, header.batch.span.start, header.leader_epoch, header.record_count,
                 header.checksum};
   if (const auto known = batches_.find(key); known != batches_.end()) return &known->second;
-  DecodedBatch decoded;
-  if (header.batch.size <= limits::kDecodedBytesMax) {
+  DecodedBatch decoded = DecodedBatch::too_large();
+  if (header.batch.size <= limits::kScannedBytesMax) {
     const auto bytes = reader.read_batch(header);
     if (!bytes) return std::unexpected(bytes.error());
-    decoded = DecodedBatch::of(*bytes);
-    work += decoded.runs().empty() ? limits::kDecodedBytesMax : decoded.memory_size();
+    decoded = DecodedBatch::of(*bytes, limits::kScannedBytesMax);
+    work += decoded.has_records() ? decoded.memory_size() : limits::kDecodedBytesMax;
   }
   const std::size_t size = std::max(decoded.memory_size(), kEntryBytesMin);
   size_ += size;
@@ -71,9 +71,10 @@ base::Bytes BatchCache::excerpt(const PartitionId& partition, const io::FileSlic
   base::Bytes out;
   std::size_t work = 0;
   for (const BatchHeader& header : needed) {
-    if (work > limits::kDecodedBytesPerLookMax) return {};
+    if (work > limits::kDecodedBytesPerLookMax || header.batch.size > limits::kDecodedBytesMax)
+      return {};
     const DecodedBatch* batch = decode(partition, reader, header, work).value_or(nullptr);
-    if (batch == nullptr || batch->runs().empty()) return {};
+    if (batch == nullptr || !batch->has_records()) return {};
     const base::Bytes part = batch->excerpt(overlapping(records, header.batch.span));
     if (out.size() + part.size() >= slice.length) return {};
     out.insert(out.end(), part.begin(), part.end());

@@ -149,6 +149,11 @@ io::IoResult<void> LogSource::show_batches(SliceReader& batches, Selection& sele
     if ((reads_delays || has_gaps) && batch.is_deliverable && selection.may_choose_in(batch.span)) {
       const auto decoded = cache_.decode(id(), batches, **header, work);
       if (!decoded) return std::unexpected(decoded.error());
+      if (reads_delays && (*decoded)->is_too_large()) {
+        return io::io_failure(EFBIG,
+                              "the batch is too large to read its delays, and is delivered only "
+                              "with moldau.share.delivery.delay.max.ms=0");
+      }
       batch.runs = (*decoded)->runs();
     }
     if (!selection.add(batch)) return {};

@@ -1,11 +1,11 @@
 #include "broker/share/core/decoded_batch.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "broker/share/core/limits.h"
 #include "common/record/batch_view.h"
 #include "common/record/builder.h"
+#include "common/record/compress.h"
 #include "common/record/delay_header.h"
 #include "common/record/record_view.h"
 
@@ -29,42 +29,51 @@ std::int32_t asked_delay_ms(const record::RecordView& record) {
 
 }  // namespace
 
-DecodedBatch DecodedBatch::of(base::BytesView bytes) {
+DecodedBatch DecodedBatch::of(base::BytesView bytes, std::size_t size_max) {
   const auto batch = record::BatchView::parse(bytes);
-  if (!batch || !batch->codec() || batch->count() > limits::kDecodedRecordsMax || !batch->crc_ok())
-    return {};
-  auto plain = record::recompress(*batch, record::Codec::kNone, {}, limits::kDecodedBytesMax);
-  if (!plain) return {};
+  if (!batch || !batch->codec() || !batch->crc_ok()) return {};
+  const auto plain = record::decompress(*batch->codec(), batch->records(), size_max);
+  if (!plain)
+    return plain.error() == record::DecompressError::kTooLarge ? too_large() : DecodedBatch();
+  const bool is_kept =
+      plain->size() <= limits::kDecodedBytesMax && batch->count() <= limits::kDecodedRecordsMax;
   DecodedBatch decoded;
-  decoded.bytes_ = std::move(*plain);
-  if (!decoded.index_records()) return {};
+  if (is_kept) decoded.bytes_ = record::with_records(*batch, *plain, record::Codec::kNone);
+  if (!decoded.index_records(*batch, *plain, is_kept)) return {};
   return decoded;
 }
 
-bool DecodedBatch::index_records() {
-  const record::BatchView batch = *record::BatchView::parse(bytes_);
+DecodedBatch DecodedBatch::too_large() {
+  DecodedBatch decoded;
+  decoded.is_too_large_ = true;
+  return decoded;
+}
+
+bool DecodedBatch::index_records(const record::BatchView& batch, base::BytesView records,
+                                 bool is_kept) {
   const bool has_own_times = batch.timestamp_type() == record::TimestampType::kCreateTime;
-  record::RecordReader reader(batch.records(), batch.count());
-  for (record::RecordView each; reader.next(each);) {
-    const std::int32_t previous = places_.empty() ? -1 : places_.back().offset_delta;
+  record::RecordReader reader(records, batch.count());
+  std::int32_t previous = -1;
+  for (record::RecordView each; reader.next(each); previous = each.offset_delta) {
     if (each.offset_delta <= previous || each.offset_delta > batch.last_offset_delta())
       return false;
-    places_.push_back(
-        {each.offset_delta, static_cast<std::uint32_t>(each.bytes.data() - bytes_.data())});
+    const auto position = static_cast<std::uint32_t>(each.bytes.data() - records.data());
+    if (is_kept)
+      places_.push_back({each.offset_delta, position + std::uint32_t{record::kHeaderSize}});
     const base::Offset offset = batch.base_offset() + each.offset_delta;
     RecordRun run{.span = {offset, offset + 1}, .delay_ms = asked_delay_ms(each)};
     if (run.delay_ms > 0) {
       run.sent_ms =
           has_own_times ? batch.timestamp_at(each.timestamp_delta) : batch.max_timestamp();
     }
-    if (!runs_.empty() && runs_.back().span.end == offset &&
+    if (!runs_.empty() && (runs_.back().span.end == offset || (!is_kept && run.delay_ms == 0)) &&
         runs_.back().delay_ms == run.delay_ms && runs_.back().sent_ms == run.sent_ms) {
       runs_.back().span.end = run.span.end;
     } else {
       runs_.push_back(run);
     }
   }
-  places_.push_back({.position = static_cast<std::uint32_t>(bytes_.size())});
+  if (is_kept) places_.push_back({.position = static_cast<std::uint32_t>(bytes_.size())});
   return reader.error().empty();
 }
 

@@ -21,7 +21,7 @@ base::Bytes batch_with_delays(const std::vector<std::pair<std::int32_t, std::str
 using RunRows = std::vector<std::tuple<Span, std::int32_t, base::WallMs>>;
 
 RunRows runs_in(base::BytesView bytes) {
-  const DecodedBatch batch = DecodedBatch::of(bytes);
+  const DecodedBatch batch = DecodedBatch::of(bytes, limits::kScannedBytesMax);
   RunRows rows;
   for (const RecordRun& run : batch.runs()) rows.emplace_back(run.span, run.delay_ms, run.sent_ms);
   return rows;
@@ -38,7 +38,8 @@ TEST(DecodedBatch, FindsGapsAndDelays) {
 
 // Goal: an excerpt is a valid batch in which the records keep their offsets, times and headers.
 TEST(DecodedBatch, CutsOutRecords) {
-  const auto batch = DecodedBatch::of(batch_with_delays({{0, "1"}, {1, "2"}, {5, "3"}, {6, "4"}}));
+  const auto batch =
+      DecodedBatch::of(batch_with_delays({{0, "1"}, {1, "2"}, {5, "3"}, {6, "4"}}), 1000);
   const Acquired records[] = {{span_of(90, 101)}, {span_of(106, 200)}};
   EXPECT_EQ(runs_in(batch.excerpt(records)),
             (RunRows{{span_of(100, 101), 1, 5000}, {span_of(106, 107), 4, 5006}}));
@@ -52,8 +53,16 @@ TEST(DecodedBatch, TrustsOnlyWholeBatches) {
     damaged[at] ^= std::byte{2};
     EXPECT_TRUE(runs_in(damaged).empty()) << at;
   }
-  EXPECT_TRUE(
-      runs_in(batch_with_delays({{0, std::string(limits::kDecodedBytesMax, 'x')}})).empty());
+  EXPECT_TRUE(DecodedBatch::of(good, 10).is_too_large());
+  EXPECT_TRUE(DecodedBatch::of(good, 10).runs().empty());
+}
+
+// Goal: a batch that is too large to be kept still has its delays.
+TEST(DecodedBatch, FindsTheDelaysOfALargeBatch) {
+  const base::Bytes large =
+      batch_with_delays({{0, std::string(limits::kDecodedBytesMax, 'x')}, {2, ""}, {3, "70"}});
+  EXPECT_EQ(runs_in(large), (RunRows{{span_of(100, 103), 0, 0}, {span_of(103, 104), 70, 5003}}));
+  EXPECT_LT(DecodedBatch::of(large, limits::kScannedBytesMax).memory_size(), 1000u);
 }
 
 }  // namespace

@@ -19,12 +19,17 @@ inline constexpr std::size_t kFinishedPairsMax = 256;
 
 // A caller without a session gets at most this lock, unless the broker's configs set a maximum.
 inline constexpr std::chrono::hours kLockMax{12};
+// A lock up to this long is stored whole before its response. Gateways confirm a longer one.
+inline constexpr std::chrono::milliseconds kStoredLockMin{30'000};
 // A request with a longer delay or reason gets INVALID_REQUEST.
 inline constexpr std::int32_t kDelayMsMax = 7 * 24 * 3'600'000;
 inline constexpr std::size_t kReasonBytesMax = 1'024;
 
-// The leader does not look into a batch with more bytes, after decompression, or more records. It
-// sends such a batch whole and without delays, and leaves its gaps to the consumer.
+// The leader does not look into a batch with more bytes, after decompression. A group that reads
+// delays stops before it with an error. By default, topics accept an eighth of this.
+inline constexpr std::size_t kScannedBytesMax = 256 << 20;
+// Of a batch with more bytes or records than these, it keeps only the delays. It sends such a batch
+// whole, and leaves its gaps to the consumer.
 inline constexpr std::size_t kDecodedBytesMax = 16 << 20;
 inline constexpr std::int32_t kDecodedRecordsMax = 200'000;
 // One look at the log starts no further batch once it has decoded so many bytes.
