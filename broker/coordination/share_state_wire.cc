@@ -34,6 +34,7 @@ void put_share_state_request(const share_state::Request& request, auto& to) {
     to.delivery_complete_count = state.complete_count;
     share_state::batches_to_wire(state.batches, to.state_batches);
     to.last_record_epoch = state.last_record_epoch.value();
+    to.removed_count = state.removed_count;
     to.replaces = request.replaces;
   }
 }
@@ -51,6 +52,7 @@ share_state::Result take_share_state_result(const auto& from) {
     state.leader_epoch = base::LeaderEpoch(from.stored_leader_epoch);
     state.complete_count = from.stored_complete_count;
     state.last_record_epoch = base::LeaderEpoch(from.last_record_epoch);
+    state.removed_count = from.removed_count;
     state.batches = share_state::batches_from_wire(from.state_batches);
   }
   if constexpr (requires { from.leader_epoch; }) {

@@ -14,8 +14,6 @@ namespace {
 constexpr std::chrono::seconds kStateTrustedFor{1};
 // Without requests, this is how soon the age of a backlog follows a reset or a deletion.
 constexpr std::chrono::seconds kBacklogTrustedFor{30};
-// Only the window knows how many records were removed, and somebody has to be able to look that up.
-constexpr std::chrono::hours kIdleAfterRemovalMax{24};
 
 }  // namespace
 
@@ -173,15 +171,14 @@ bool SharePartition::sweep(bool is_in_use) {
       (swept_at < sessionless_until_ && !waiters_.empty()) || is_blocked_by_dead_letters();
   const base::Duration trusted_for = needs_check ? kStateTrustedFor : kBacklogTrustedFor;
   Window* window = state_->window();
-  const bool has_removed = window != nullptr && window->removed_count() > 0;
-  if ((needs_check || age_.has_backlog() || has_removed) && state_->is_loaded() &&
+  if ((needs_check || age_.has_backlog()) && state_->is_loaded() &&
       swept_at - state_->confirmed_at() > trusted_for) {
     state_->check();
   }
   if (window != nullptr) age_.update(*window, *log_);
   if (!is_in_use) pass_undeliverable();
-  base::Duration idle_max = age_.has_backlog() ? limits::kIdleWithBacklogMax : limits::kIdleMax;
-  if (has_removed) idle_max = kIdleAfterRemovalMax;
+  const base::Duration idle_max =
+      age_.has_backlog() ? limits::kIdleWithBacklogMax : limits::kIdleMax;
   const bool is_idle = !is_in_use && swept_at - used_at_ >= idle_max;
   if (window != nullptr && is_idle) window->store_sent_counts();
   if (window != nullptr && (window->has_changes() || (may_offer() && !waiters_.empty())))

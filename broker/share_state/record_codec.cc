@@ -30,6 +30,7 @@ Record encode_state(const Key& key, const State& state, WireValue value) {
   value.start_offset = start_to_wire(state.start);
   value.delivery_complete_count = state.complete_count;
   value.last_record_epoch = state.last_record_epoch.value();
+  value.removed_count = state.removed_count;
   batches_to_wire(state.batches, value.state_batches);
   Record record{.key = encode_key<WireKey>(key),
                 .value = wire::encode_coordinator_value(value, kValueVersion)};
@@ -55,6 +56,7 @@ LogRecord decode_state(base::BytesView key, std::optional<base::BytesView> bytes
   state.start = start_from_wire(value.start_offset);
   state.complete_count = value.delivery_complete_count;
   state.last_record_epoch = base::LeaderEpoch(value.last_record_epoch);
+  state.removed_count = value.removed_count;
   state.batches = batches_from_wire(value.state_batches);
   // Kafka stores batches without checking them.
   std::erase_if(state.batches, [](const StateBatch& batch) { return !is_valid(batch); });

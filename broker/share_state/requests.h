@@ -74,6 +74,9 @@ struct State {
   // A cluster link has initialized the state, and no worker has used it since. Only an
   // initialization sets this, from base::kLossLevel on, and only a summary tells it.
   bool is_followed = false;
+  // Retention or DeleteRecords has removed so many unfinished offsets since the initialization. It
+  // needs base::kLossLevel, and a write never lowers it.
+  std::int64_t removed_count = 0;
 
   friend bool operator==(const State&, const State&) = default;
 };

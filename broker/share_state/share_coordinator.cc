@@ -26,7 +26,8 @@ State without_batches(const State& state) {
           .leader_epoch = state.leader_epoch,
           .start = state.start,
           .complete_count = state.complete_count,
-          .last_record_epoch = state.last_record_epoch};
+          .last_record_epoch = state.last_record_epoch,
+          .removed_count = state.removed_count};
 }
 
 // Returns the last offset that the state describes, or -1.
@@ -73,6 +74,7 @@ void ShareCoordinator::replay(base::BytesView key, std::optional<base::BytesView
       if (logged.start) state.start = logged.start;
       state.complete_count = logged.complete_count;
       state.last_record_epoch = logged.last_record_epoch;
+      state.removed_count = std::max(state.removed_count, logged.removed_count);
       state.batches = merge(state.batches, logged.batches, state.start);
       found->second.current.is_unread = false;
       ++found->second.update_count;
@@ -203,6 +205,7 @@ Result ShareCoordinator::write(const Call& call, Request& request, Stored& store
   state.start = start;
   state.complete_count = change.complete_count;
   state.last_record_epoch = change.last_record_epoch;
+  state.removed_count = std::max(state.removed_count, change.removed_count);
   state.batches = std::move(batches);
   change.leader_epoch = state.leader_epoch;
   ++stats_.writes;

@@ -238,6 +238,22 @@ TEST_F(ShareCoordinatorTest, ReplayOfAPrunedLogGivesTheSameStates) {
   }
 }
 
+// Goal: the count of removed records outlasts a late write and a load, and ends with a reset.
+TEST_F(ShareCoordinatorTest, KeepsTheHighestRemovedCount) {
+  initialize(1, Offset(0));
+  read();
+  for (const bool is_snapshot : {false, true}) {
+    Request request = write_of(1, 0, 9);
+    request.state.removed_count = is_snapshot ? 3 : 7;
+    request.replaces = is_snapshot;
+    EXPECT_EQ(ask(std::move(request)).error.code, ErrorCode::kNone);
+    reload();
+    EXPECT_EQ(read().state.removed_count, 7);
+  }
+  initialize(2, Offset(9));
+  EXPECT_EQ(read().state.removed_count, 0);
+}
+
 TEST_F(ShareCoordinatorTest, KeepsTheRecordEpochOfTheWriteThatReachesFurthest) {
   initialize(1, Offset(0));
   read();

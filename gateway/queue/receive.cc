@@ -18,7 +18,7 @@ namespace {
 
 using client::Acknowledgement;
 
-// Before it responds, a leader stores at most the group's lock duration, which has this default.
+// Before it responds, a leader stores at least this much of a lock.
 constexpr std::chrono::milliseconds kStoredLock{30'000};
 static_assert(kStoredLock > kQueueOutageTimeout);
 

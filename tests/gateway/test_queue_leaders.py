@@ -103,6 +103,13 @@ def without_workers(stack: Stack) -> None:
                 lambda: series("moldau_share_records_dropped_total", 'cause="removed"'), [10] * 3, every=0.2)
     until_equal("the ages without a backlog", WITHIN, ages_in_hours, [0] * 3, every=0.2)
     cluster.stop_cleanly()
+    cluster.start()
+
+    def removed() -> list[int | None]:
+        return [(each["in_flight"] or {}).get("removed") for each in described(commands, "g")["partitions"]]
+
+    until_equal("the removed records after a restart", WITHIN, removed, [10] * 3, every=0.2)
+    cluster.stop_cleanly()
     check(all("a share group had not finished" in each.whole_log() for each in cluster.brokers), "the warnings")
 
 

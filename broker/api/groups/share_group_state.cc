@@ -46,6 +46,7 @@ void take_share_state_request(const auto& from, share_state::Request& request) {
     state.complete_count = from.delivery_complete_count;
     state.batches = share_state::batches_from_wire(from.state_batches);
     state.last_record_epoch = base::LeaderEpoch(from.last_record_epoch);
+    state.removed_count = from.removed_count;
     request.replaces = from.replaces;
   }
 }
@@ -58,6 +59,7 @@ void put_share_state_result(const share_state::Result& result, auto& to) {
     to.stored_leader_epoch = state.leader_epoch.value();
     to.stored_complete_count = state.complete_count;
     to.last_record_epoch = state.last_record_epoch.value();
+    to.removed_count = state.removed_count;
     share_state::batches_to_wire(state.batches, to.state_batches);
   }
   if (result.error.code != wire::ErrorCode::kNone) {

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/share/core/limits.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 
@@ -96,6 +97,7 @@ Window::Window(const share_state::State& stored, ConfigPtr config, Stats& stats,
       config_(std::move(config)),
       stats_(stats),
       dropped_(dropped),
+      removed_count_(stored.removed_count),
       written_start_(stored.start) {
   for (const auto& batch : stored.batches) restore(batch, now);
   limit_first_delays();
@@ -162,6 +164,11 @@ void Window::advance(Now now) {
 
 void Window::acquire(const HolderPtr& holder, std::span<const Acquired> records,
                      const Terms& terms) {
+  // If this leader ends before the response leaves, nobody has the records. So only a usual lock is
+  // stored now, unless the holder cannot confirm a longer one by renewing it.
+  const base::Duration usual =
+      std::max(limits::kStoredLockMin, std::chrono::milliseconds(config_->record_lock_duration_ms));
+  const bool is_whole = !config_->renew_enabled;
   for (const Acquired& each : records) {
     CHECK(each.span.start >= start());
     for (Range& range : ranges_.isolate(each.span)) {
@@ -174,11 +181,7 @@ void Window::acquire(const HolderPtr& holder, std::span<const Acquired> records,
           .delivery_count = each.delivery_count,
           .revision = range.is_unsent ? range.revision : 0,
           .holder = holder};
-      // If this leader ends before the response leaves, nobody has the records. The next leader
-      // then waits only for the group's usual lock.
-      store_lock(range, terms.now,
-                 std::min<base::Duration>(
-                     terms.lock, std::chrono::milliseconds(config_->record_lock_duration_ms)));
+      store_lock(range, terms.now, is_whole ? terms.lock : std::min(terms.lock, usual));
     }
   }
   ranges_.settle();

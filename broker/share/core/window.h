@@ -56,7 +56,7 @@ class Window {
   std::optional<base::Offset> next_offset() const;
   // Returns the lowest unfinished offset that its producer does not delay, or the end.
   base::Offset oldest_offset() const;
-  // Returns how many offsets remove_below() has archived.
+  // Returns how many offsets remove_below() has archived, also under earlier leaders.
   std::int64_t removed_count() const { return removed_count_; }
   // Returns when the latest lock of the holder ends, or nothing if it has no lock.
   std::optional<base::Instant> last_lock_end(const Holder& holder) const;

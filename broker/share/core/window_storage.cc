@@ -115,6 +115,8 @@ share_state::Request Window::begin_write() {
   share_state::Request write{.operation = share_state::Operation::kWrite,
                              .replaces = is_replacing_};
   write.state.start = start();
+  // The count needs the same feature version as the locks.
+  if (config_->stores_locks) write.state.removed_count = removed_count_;
   write.state.complete_count = static_cast<std::int32_t>(
       std::min<std::int64_t>(ranges_.totals().acknowledged + ranges_.totals().archived, INT32_MAX));
   ranges_.forget_outcomes();

@@ -70,6 +70,31 @@ TEST_F(WindowStorage, BoundsRestoredLocks) {
   EXPECT_EQ(fetch(ann), "0-0x2");
 }
 
+// Goal: a lock that no renewal will confirm outlasts a leader that ends as its response leaves.
+TEST_F(WindowStorage, StoresUnconfirmedLocksBeforeTheResponse) {
+  config.record_lock_duration_ms = 15'000;
+  append(0, 2);
+  for (const auto& [may_renew, lock] : {std::pair(false, 18'000s), std::pair(true, 30s)}) {
+    config.renew_enabled = may_renew;
+    load();
+    asked.lock = lock;
+    fetch(worker, 1);
+    load();
+    EXPECT_EQ(window->ranges().next_deadline(), now.instant + lock);
+  }
+}
+
+// Goal: the write that passes removed records has their count, and the next leader adds to it.
+TEST_F(WindowStorage, KeepsTheRemovedCount) {
+  window->remove_below(base::Offset(7));
+  config.stores_locks = false;
+  window.emplace(window->begin_write().state, std::make_shared<config::ShareGroupConfig>(config),
+                 stats, dropped, now);
+  window->remove_below(base::Offset(9));
+  EXPECT_EQ(window->removed_count(), 9);
+  EXPECT_EQ(window->begin_write().state.removed_count, 0) << "below the feature version";
+}
+
 // Goal: a new leader lets the last delivery run, and its reason outlives that leader too.
 TEST_F(WindowStorage, KeepsTheLastDeliveryAndItsReason) {
   config.delivery_count_limit = 2;
