@@ -223,9 +223,11 @@ void ShareRules::compute_target(ShareGroup& group, std::vector<Record>& records,
   }
   const std::vector<Partitions> shares = assign_shares(subscribers, assignable);
   auto share = shares.begin();
+  std::size_t placed_count = 0;
   for (const auto& [member_id, member_] : group.members) {
     using Value = wire::ShareGroupTargetAssignmentMemberValue;
     const Partitions& partitions = *share++;
+    placed_count += partitions.size();
     if (group.target.contains(member_id) && group.target_for(member_id) == partitions) continue;
     group.change(member_id, Value{by_topic_id<Value::TopicPartition>(partitions)}, records);
   }
@@ -233,7 +235,7 @@ void ShareRules::compute_target(ShareGroup& group, std::vector<Record>& records,
                wire::ShareGroupTargetAssignmentMetadataValue{.assignment_epoch = group.epoch,
                                                              .assignment_timestamp = turn.wall_ms},
                records);
-  group.pacer.on_target_computed(turn.now);
+  group.pacer.on_target_computed(turn.now, placed_count);
   ++stats_.share_rebalances;
 }
 

@@ -166,6 +166,19 @@ TEST(ShareGroup, YieldsItsIdToALaterGroup) {
   }
 }
 
+// Goal: members that join soon after a costly assignment share the next one.
+TEST(ShareGroup, PausesAfterALargeAssignment) {
+  ShareBench bench;
+  bench.timing.assignment_interval = 0s;
+  bench.topics->set("t", 3'000);
+  bench.join_and_settle("a");
+  bench.join_and_settle("b");
+  EXPECT_TRUE(bench.told["b"].empty());
+  bench.pass(100ms);
+  bench.share_beat("b");
+  EXPECT_EQ(bench.told["b"].size(), 1'500u);
+}
+
 // Goal: after a failover, a member has the session timeout of its group to send a heartbeat.
 TEST(ShareGroup, ResumesSessionsWithTheTimeoutOfTheGroup) {
   ShareBench bench({.share_sessions = {.timeout_by_group = {{"g", 60s}}}});
