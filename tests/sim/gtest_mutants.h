@@ -1,6 +1,7 @@
 // For programs which prove that their unit tests find seeded defects (common/base/mutant.h).
 #pragma once
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -16,8 +17,10 @@ namespace sim {
 inline bool tests_fail_with(const char* mutant, int argc, char** argv) {
   const pid_t child = ::fork();
   if (child == 0) {
-    ::close(1);
-    ::close(2);
+    // If these were closed, a death test would take them for its pipe, and never end.
+    const int nowhere = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+    ::dup2(nowhere, STDOUT_FILENO);
+    ::dup2(nowhere, STDERR_FILENO);
     base::active_mutant = mutant;
     testing::InitGoogleTest(&argc, argv);
     ::_exit(RUN_ALL_TESTS());

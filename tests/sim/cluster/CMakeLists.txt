@@ -47,8 +47,13 @@ moldau_mutants(sim_cluster_mutants SOURCES cluster_mutants.cc
     broker_membership broker_group broker_txn broker_link control meta cluster controller_node place raft gateway_schema_store
     broker_tier broker_tier_cleanup broker_tier_read broker_fetch admin
   DEPS sim_product sim_tier sim_restore sim_link sim_registry sim_share sim_cluster)
+moldau_mutants(sim_share_mutants
+  SOURCES share/share_mutants.cc ${PROJECT_SOURCE_DIR}/broker/group/share/share_state_rules_test.cc
+    ${PROJECT_SOURCE_DIR}/broker/share/core/selection_test.cc ${PROJECT_SOURCE_DIR}/broker/share/core/window_test.cc
+  MUTABLE broker_group broker_share_core DEPS GTest::gmock)
 moldau_mutants(sim_link_mutants
   SOURCES link/link_mutants.cc ${PROJECT_SOURCE_DIR}/broker/link/core/followed_test.cc
     ${PROJECT_SOURCE_DIR}/broker/link/core/promotion_query_test.cc
+    ${PROJECT_SOURCE_DIR}/broker/link/sync/group_holds_test.cc
     ${PROJECT_SOURCE_DIR}/broker/partition/mirror_copies_test.cc
   MUTABLE broker_link broker_partition DEPS sim_world sim_disk GTest::gmock)
