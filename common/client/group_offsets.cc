@@ -32,14 +32,18 @@ Try<CommittedOffsets> committed_in(const Topics& topics) {
   return committed;
 }
 
-io::Task<Try<CommittedOffsets>> try_fetch_committed(Client& client, std::string group, bool stable,
+io::Task<Try<CommittedOffsets>> try_fetch_committed(Client& client,
+                                                    wire::OffsetFetchRequest request,
                                                     base::Instant until) {
-  wire::OffsetFetchRequest request;
-  request.group_id = group;
-  request.topics.reset();
-  request.groups.emplace_back().group_id = group;
-  request.groups.back().topics.reset();
-  request.require_stable = stable;
+  const std::string group = request.group_id;
+  auto& asked = request.groups.emplace_back();
+  asked.group_id = group;
+  asked.topics.reset();
+  if (request.topics) {
+    asked.topics.emplace();
+    for (const auto& topic : *request.topics)
+      asked.topics->push_back({.name = topic.name, .partition_indexes = topic.partition_indexes});
+  }
   const Target target = Target::coordinator(group);
   const auto reply = co_await client.try_call<wire::OffsetFetchResponse>(target, std::move(request),
                                                                          until, kVersionsWithNames);
@@ -57,7 +61,19 @@ io::Task<Try<CommittedOffsets>> try_fetch_committed(Client& client, std::string 
 
 io::Task<Try<CommittedOffsets>> fetch_committed(Client& client, std::string group, bool stable) {
   co_return co_await client.retry(client.deadline(), [&](base::Instant until) {
-    return try_fetch_committed(client, group, stable, until);
+    return try_fetch_committed(
+        client, {.group_id = group, .topics = std::nullopt, .require_stable = stable}, until);
+  });
+}
+
+io::Task<Try<CommittedOffsets>> fetch_start_offsets(
+    Client& client, std::string group,
+    std::map<std::string, std::vector<std::int32_t>> partitions) {
+  wire::OffsetFetchRequest request{.group_id = std::move(group), .require_stable = true};
+  request.topics.emplace();
+  for (auto& [topic, indexes] : partitions) request.topics->push_back({topic, std::move(indexes)});
+  co_return co_await client.retry(client.deadline(), [&](base::Instant until) {
+    return try_fetch_committed(client, request, until);
   });
 }
 

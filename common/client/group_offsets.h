@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/client/client.h"
 #include "common/client/record.h"
@@ -26,6 +27,10 @@ using Positions = std::map<TopicPartition, std::int64_t>;
 // Returns everything that the group has committed. With `stable`, it waits for the offsets that
 // open transactions hold up.
 io::Task<Try<CommittedOffsets>> fetch_committed(Client& client, std::string group, bool stable);
+// Returns the stable offsets at which a consumer starts in these partitions. A broker tells
+// consumers from tools by their naming the partitions, and reports the records that they miss.
+io::Task<Try<CommittedOffsets>> fetch_start_offsets(
+    Client& client, std::string group, std::map<std::string, std::vector<std::int32_t>> partitions);
 
 // Who commits. A group without members accepts commits from anybody.
 struct Committer {

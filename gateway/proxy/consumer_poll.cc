@@ -78,14 +78,15 @@ io::Task<Try<std::string>> ConsumerInstance::wait_for_records(Poll options, Sche
 io::Task<Try<ConsumerInstance::Topics>> ConsumerInstance::locate(Link link) {
   const std::uint64_t epoch = epoch_;
   std::vector<std::string> names;
-  bool lacks_start = false;
+  std::map<std::string, std::vector<std::int32_t>> without_start;
   for (const auto& [where, position] : positions_) {
     if (names.empty() || names.back() != where.first) names.push_back(where.first);
-    lacks_start = lacks_start || !position.next;
+    if (!position.next) without_start[where.first].push_back(where.second);
   }
   auto topics = co_await find_topics(*link, std::move(names));
-  if (!topics || !lacks_start || epoch != epoch_) co_return topics;
-  const auto committed = co_await client::fetch_committed(*link, group_, true);
+  if (!topics || without_start.empty() || epoch != epoch_) co_return topics;
+  const auto committed =
+      co_await client::fetch_start_offsets(*link, group_, std::move(without_start));
   if (!committed) co_return fail_as_v2(committed.error());
   if (epoch != epoch_) co_return topics;
   for (auto& [where, position] : positions_) {

@@ -79,7 +79,9 @@ class GroupConsumer {
     fetcher_.clear();
     shown_.clear();
     Assignment assignment = member_.join();
-    auto stored = fetch_committed(context_.cluster(), options_.group, true);
+    Cluster& cluster = context_.cluster();
+    auto stored = Cluster::value_of(
+        cluster.run(client::fetch_start_offsets(cluster.client(), options_.group, assignment)));
     for (const auto& [name, partitions] : assignment) {
       planner_.assign(fetcher_, context_.cluster().topic(name), partitions, stored);
     }
