@@ -105,11 +105,21 @@ group::FetchOffsets to_fetch(const Asked& asked) {
   return fetch;
 }
 
+bool is_rewound(const group::FetchedOffset& offset) {
+  return offset.is_followed && offset.metadata == kRewoundOffsetMetadata;
+}
+
+bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
+  const auto& [topic, index] = offset.at;
+  if (image.partition(topic, index) == nullptr || !image.topic(topic)->mirror) return false;
+  return is_rewound(offset) || may_be_held(image, {topic, index}, offset.leader_epoch);
+}
+
 ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) {
   return {.partition_index = offset.at.partition,
           .committed_offset = offset.offset,
           .committed_leader_epoch = offset.leader_epoch,
-          .metadata = offset.metadata,
+          .metadata = is_rewound(offset) && !asked.wants_followed ? "" : offset.metadata,
           .error_code = offset.error,
           .moldau_is_followed = asked.wants_followed && offset.is_followed};
 }
@@ -175,12 +185,15 @@ void put(const Asked& asked, const GroupAnswer& answer, ResponseGroup& to) {
 // partitions.
 void raise_to_log_start(Node& node, const Asked& asked, std::int64_t start,
                         group::FetchedOffset& held) {
-  if (held.offset >= start ||
-      !may_be_held(*node.image(), {held.at.topic, held.at.partition}, held.leader_epoch))
-    return;
+  const meta::ImagePtr image = node.image();
+  if (held.offset >= start || !rises_with_log_start(*image, held)) return;
+  // Monitoring tools also ask about groups that had lost their place before the copy began.
+  const auto& firsts = image->topic(held.at.topic)->mirror->first_offsets;
+  const auto index = static_cast<std::size_t>(held.at.partition);
+  const bool was_lost = !is_rewound(held) && index < firsts.size() && held.offset < firsts[index];
   held.offset = start;
   held.leader_epoch = -1;
-  if (!asked.require_stable || !asked.request.topics) return;
+  if (!asked.request.topics || (was_lost && !asked.require_stable)) return;
   node.loss_reports->record(
       {.kind = meta::LossKind::kApplication,
        .application = asked.request.group_id,
@@ -233,7 +246,7 @@ struct Pending : std::enable_shared_from_this<Pending> {
       for (const auto& each : std::get<group::FetchedOffsets>(*group.second).partitions) {
         const client::TopicPartition at{each.at.topic, each.at.partition};
         if (each.is_followed &&
-            (needs_promotion_offset(*image, at) || may_be_held(*image, at, each.leader_epoch)))
+            (needs_promotion_offset(*image, at) || rises_with_log_start(*image, each)))
           needed.insert(at);
       }
     }

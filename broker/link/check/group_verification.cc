@@ -6,6 +6,7 @@
 
 #include "broker/link/check/verification.h"
 #include "broker/link/core/limits.h"
+#include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/share_offsets.h"
 #include "common/client/offsets.h"
@@ -33,7 +34,10 @@ struct ComparedGroup {
   bool may_be_ahead(const meta::Topic& topic, const client::TopicPartition& partition) const {
     const bool is_at_source = source.committed.contains(partition);
     if (here.followed.contains(partition)) {
-      return !is_at_source && (!topic.is_mirror() || here.followed.size() < here.committed.size());
+      const bool is_rewound = here.committed.contains(partition) &&
+                              here.committed.at(partition).metadata == kRewoundOffsetMetadata;
+      return !is_at_source &&
+             (is_rewound || !topic.is_mirror() || here.followed.size() < here.committed.size());
     }
     // A group that the source lacks and the link has not copied is this cluster's own.
     return !topic.is_mirror() || !listed_here.protocol.empty() || listed_at_source.coordinator < 0;

@@ -41,16 +41,16 @@ void PromotionQuery::add(const meta::Topic& topic, std::int32_t index) {
       {.topic = topic.name,
        .partitions = {
            {.partition = index, .current_leader_epoch = epoch, .leader_epoch = last_copied}}});
+  log_starts.topics.push_back({.name = topic.name,
+                               .partitions = {{.partition_index = index,
+                                               .current_leader_epoch = epoch,
+                                               .timestamp = kEarliestTimestamp}}});
   if (topic.is_mirror()) {
     mirrors_.emplace(topic.name, index);
     return;
   }
-  high_watermarks.topics.push_back({.name = topic.name,
-                                    .partitions = {{.partition_index = index,
-                                                    .current_leader_epoch = epoch,
-                                                    .timestamp = kLatestTimestamp}}});
-  log_starts.topics.push_back(high_watermarks.topics.back());
-  log_starts.topics.back().partitions.back().timestamp = kEarliestTimestamp;
+  high_watermarks.topics.push_back(log_starts.topics.back());
+  high_watermarks.topics.back().partitions.back().timestamp = kLatestTimestamp;
 }
 
 void PromotionQuery::on_log_starts(const wire::ListOffsetsResponse& response) {
@@ -77,10 +77,10 @@ PromotionOffsets PromotionQuery::offsets(const wire::OffsetForLeaderEpochRespons
     for (const auto& each : topic.partitions) {
       if (each.error_code != wire::ErrorCode::kNone) continue;
       const NamedPartition partition{topic.topic, each.partition};
-      if (mirrors_.contains(partition)) known[partition] = {};
+      if (!starts_.contains(partition)) continue;
+      if (mirrors_.contains(partition)) known[partition] = {starts_.at(partition)};
       if (committed_.contains(partition) && each.end_offset >= 0)
-        known[partition] = {starts_.contains(partition) ? starts_.at(partition) : 0,
-                            each.end_offset};
+        known[partition] = {starts_.at(partition), each.end_offset};
     }
   }
   return known;

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "common/meta/image.h"
@@ -22,10 +23,14 @@ using NamedPartition = std::pair<std::string, std::int32_t>;
 // A consumer gets an offset that a link has committed only within these bounds.
 struct FollowedBounds {
   std::int64_t log_start = 0;
-  std::int64_t promotion = INT64_MAX;  // A partition that is still a mirror has the defaults.
+  std::int64_t promotion = INT64_MAX;  // A partition that is still a mirror has the default.
   friend bool operator==(const FollowedBounds&, const FollowedBounds&) = default;
 };
 using PromotionOffsets = std::map<NamedPartition, FollowedBounds>;
+
+// An offset has this metadata if a reversal has set it to the first record. It then stays although
+// the source lacks it, and rises with the log's start. Consumers do not see the metadata.
+inline constexpr std::string_view kRewoundOffsetMetadata = "moldau-rewound";
 
 // Returns whether an offset that a link has committed may lie beyond the promotion, now or after
 // the election that a partition without a leader may need. A planned promotion has checked the
@@ -42,7 +47,7 @@ class PromotionQuery {
   void add(const meta::Topic& topic, std::int32_t index);
   void on_high_watermarks(const wire::ListOffsetsResponse& response);
   void on_log_starts(const wire::ListOffsetsResponse& response);
-  // Leaves out the partitions whose high watermark or promotion the leader has refused.
+  // Leaves out the partitions whose start, high watermark or promotion the leader has refused.
   PromotionOffsets offsets(const wire::OffsetForLeaderEpochResponse& response) const;
 
   wire::ListOffsetsRequest high_watermarks;

@@ -57,9 +57,10 @@ TEST(PromotionQueries, WaitForTheHighWatermark) {
       .topics = {{"mirror", {{.end_offset = -1}}}, {"t", {{.end_offset = 10}}}}};
   query.on_high_watermarks(
       {.topics = {{"t", {{.error_code = wire::ErrorCode::kOffsetNotAvailable}}}}});
-  EXPECT_EQ(query.offsets(ends), (PromotionOffsets{{{"mirror", 0}, {}}}));
+  EXPECT_TRUE(query.offsets(ends).empty());
+  query.on_log_starts({.topics = {{"mirror", {{.offset = 3}}}, {"t", {{.offset = 4}}}}});
+  EXPECT_EQ(query.offsets(ends), (PromotionOffsets{{{"mirror", 0}, {3}}}));
   query.on_high_watermarks({.topics = {{"t", {{.offset = 50}}}}});
-  query.on_log_starts({.topics = {{"t", {{.offset = 4}}}}});
   ends.topics[0].partitions[0].error_code = wire::ErrorCode::kFencedLeaderEpoch;
   EXPECT_EQ(query.offsets(ends), (PromotionOffsets{{{"t", 0}, {4, 10}}}));
 }

@@ -3,8 +3,8 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/group_pass.h"
-#include "common/base/mutant.h"
 #include "common/meta/link_pattern.h"
 
 namespace broker {
@@ -50,8 +50,7 @@ io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
     co_await align_with_source(pass, groups);
     for (Group& group : groups) {
       // The members may be dead ones, whose sessions have begun again with their coordinator.
-      if (group.listed_here->state != "Empty" && !std::exchange(group.commits, {}).empty() &&
-          !MUTANT("link-reverses-past-members")) {
+      if (group.listed_here->state != "Empty" && !std::exchange(group.commits, {}).empty()) {
         pass.on_local_error({.what = "the offsets of group " + group.status.name +
                                      " are outdated, so stop its consumers",
                              .retriable = true});
@@ -151,10 +150,11 @@ bool GroupSync::Group::align(Commit& commit, const GroupOffsets& theirs, std::in
   const auto at_source = theirs.committed.find(commit.partition);
   std::int64_t& offset = commit.offset.offset;
   if (at_source == theirs.committed.end()) {
-    // Nothing tells which results the source has. Unless the group has had members, a marked offset
-    // would be removed as one that the source has deleted, and auto.offset.reset could skip it all.
-    commit.offset = {.offset = std::min(offset, start)};
-    commit.is_own = !status.is_share && !listed_here->protocol.empty();
+    // Nothing tells which results the source has. A share group's start has no metadata, so with
+    // the link's mark it would be removed as one that the source has deleted.
+    commit.offset = {.offset = std::min(offset, start),
+                     .metadata = std::string(kRewoundOffsetMetadata)};
+    commit.is_own = !status.is_share;
     return false;
   }
   // An offset without a leader epoch may be one that the link has written since the takeover. It is

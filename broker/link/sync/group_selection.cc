@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/share_offsets.h"
 #include "common/base/mutant.h"
@@ -28,6 +29,7 @@ std::vector<client::TopicPartition> removable_offsets(const meta::Link& link,
         !here.followed.contains(partition))
       continue;
     if (!here.followed.contains(partition) || MUTANT("link-keeps-deleted-offsets")) return {};
+    if (offset.metadata == kRewoundOffsetMetadata) continue;
     if (is_topic_of(link, topic) && topic->is_mirror()) partitions.push_back(partition);
   }
   return partitions;

@@ -43,6 +43,7 @@ struct ScriptedCluster {
     std::int32_t leader_epoch = -1;
     // The coordinator stores marks, and has one on this offset.
     std::optional<std::int64_t> marked = std::nullopt;
+    std::string metadata;
   };
 
   std::string id;
@@ -160,6 +161,7 @@ struct ScriptedCluster {
           {.name = topic,
            .partitions = {{.committed_offset = offset,
                            .committed_leader_epoch = group->second.leader_epoch,
+                           .metadata = group->second.metadata,
                            .error_code = is_refused ? Code::kUnstableOffsetCommit : Code::kNone}}});
       auto& partition = entry.topics.back().partitions.back();
       if constexpr (requires { partition.moldau_is_followed; })
@@ -190,6 +192,8 @@ struct ScriptedCluster {
       const auto& asked = topic.partitions.at(0);
       if (code == Code::kNone) stored[topic.name] = asked.committed_offset;
       if (code == Code::kNone && asked.committed_offset < 0) stored.erase(topic.name);
+      if (code == Code::kNone)
+        groups[request.group_id].metadata = asked.committed_metadata.value_or("");
       if (auto& marked = groups[request.group_id].marked; marked && code == Code::kNone)
         marked = asked.moldau_is_followed ? asked.committed_offset : -1;
       response.topics.push_back({.name = topic.name, .partitions = {{.error_code = code}}});
