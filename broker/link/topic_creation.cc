@@ -10,7 +10,6 @@
 #include "broker/link/core/followed_topics.h"
 #include "broker/link/links.h"
 #include "broker/membership/topic_defaults.h"
-#include "common/base/mutant.h"
 #include "common/io/task.h"
 #include "common/meta/link_pattern.h"
 #include "common/wire/msg/metadata_request.h"
@@ -116,8 +115,7 @@ void create_unless_mirrored(Node& node, const proto::CreateTopicsRequest& reques
                             ControllerClient::Done<proto::CreateTopicsReply> done) {
   PendingCreation pending{with_own_defaults(request, node.config), creation, timeout, back,
                           std::move(done)};
-  if (node.image()->links()->empty() || MUTANT("link-splits-new-topics"))
-    return create_other_topics(node, std::move(pending));
+  if (node.image()->links()->empty()) return create_other_topics(node, std::move(pending));
   node.reactors[0]->executor.post([&node, pending = std::move(pending)]() mutable {
     io::spawn(ask_sources_then_create(node, std::move(pending)));
   });

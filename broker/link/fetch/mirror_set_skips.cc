@@ -78,8 +78,7 @@ bool MirrorSet::keeps_lost_records(Items::iterator at) {
   using Status = proto::MirrorPartitionStatus;
   const Item& item = at->second;
   const Partition::Bounds bounds = item.partition->bounds();
-  if (item.is_in(meta::MirrorState::kResyncing) || bounds.start == bounds.end ||
-      MUTANT("link-skips-after-divergence")) {
+  if (item.is_in(meta::MirrorState::kResyncing) || bounds.start == bounds.end) {
     return false;
   }
   const bool is_recorded = std::ranges::any_of(

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/admin/requests.h"
-#include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
 #include "common/config/def.h"
 #include "common/wire/msg/alter_share_group_offsets_request.h"
@@ -73,7 +72,7 @@ void add_missing_share_starts(const meta::Link& link, const meta::Image& image,
                               const GroupOffsets& here, GroupOffsets& source) {
   for (const std::string& name : source.shared_topics) {
     const meta::Topic* topic = image.topic(name);
-    if (!is_topic_of(link, topic) || MUTANT("link-skips-unread-share-partitions")) continue;
+    if (!is_topic_of(link, topic)) continue;
     for (std::int32_t i = 0; std::cmp_less(i, topic->mirror->first_offsets.size()); ++i) {
       const auto ours = here.committed.find({name, i});
       source.committed.try_emplace({name, i}, ours != here.committed.end()

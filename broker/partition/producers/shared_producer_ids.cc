@@ -3,13 +3,12 @@
 #include <limits>
 
 #include "broker/partition/locked_partition.h"
-#include "common/base/mutant.h"
 
 namespace broker {
 
 bool may_be_source_producer(const LockedPartition& locked, base::ProducerId id) {
   const PartitionRole& role = locked.state.role();
-  if (id >= role.shared_ids_end || MUTANT("link-confuses-early-producers")) return false;
+  if (id >= role.shared_ids_end) return false;
   const ProducerEntry* entry = locked.log->producers().find(id);
   if (entry == nullptr || entry->current_txn_first_offset) return false;
   const base::Offset last = entry->last_data_offset();

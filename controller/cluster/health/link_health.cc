@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "common/base/mutant.h"
 #include "common/meta/link.h"
 #include "controller/cluster/links/limits.h"
 
@@ -84,7 +83,6 @@ proto::ClusterHealthReply::Finding examine_link(const proto::DescribeLinksReply:
 }  // namespace
 
 void add_link_health(proto::ClusterHealthReply& health, const proto::DescribeLinksReply& links) {
-  if (MUTANT("health-ignores-mirrors")) return;
   for (const auto& link : links.links()) {
     // The source of a link whose topics are all promoted may be gone.
     if (!link.topics().empty() && std::ranges::none_of(link.topics(), is_still_mirrored)) continue;
