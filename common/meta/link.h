@@ -36,6 +36,8 @@ struct Link {
   std::string source_cluster_id;
   std::vector<std::string> retired_topics;
   bool tier_mirrors = false;
+  std::int64_t groups_ahead_since = 0;
+  std::int64_t early_failover_at = 0;
   friend bool operator==(const Link&, const Link&) = default;
 };
 using Links = std::map<std::string, Link, std::less<>>;
@@ -61,6 +63,7 @@ struct Mirror {
   // All partitions got this leader epoch at the last promotion, or it is 0. Batches of earlier
   // epochs came from the source. It stays when a reverse link makes the topic a mirror again.
   base::LeaderEpoch promoted_epoch{0};
+  // A reverse link sets this to the negated time of its takeover. Release 7cd35a5 set it to 0.
   base::WallMs created_ms = 0;
   friend bool operator==(const Mirror&, const Mirror&) = default;
 

@@ -28,7 +28,9 @@ Link link_of(const proto::LinkRecord& record) {
           .reverse = record.reverse(),
           .source_cluster_id = record.source_cluster_id(),
           .retired_topics = list(record.retired_topics()),
-          .tier_mirrors = record.tier_mirrors()};
+          .tier_mirrors = record.tier_mirrors(),
+          .groups_ahead_since = record.groups_ahead_since(),
+          .early_failover_at = record.early_failover_at()};
 }
 
 proto::LinkRecord record_of(const Link& link) {
@@ -43,6 +45,8 @@ proto::LinkRecord record_of(const Link& link) {
   record.set_acls(link.acls);
   record.set_forward_writes(link.forward_writes);
   record.set_tier_mirrors(link.tier_mirrors);
+  record.set_groups_ahead_since(link.groups_ahead_since);
+  record.set_early_failover_at(link.early_failover_at);
   record.set_bytes_per_second(link.bytes_per_second);
   record.set_paused(link.paused);
   record.set_reverse(link.reverse);

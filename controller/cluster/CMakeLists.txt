@@ -10,7 +10,7 @@ moldau_library(cluster
     topics/topic_rules.cc brokers/producer_id_allocator.cc links/decide_alter_link.cc links/decide_describe_links.cc
     links/decide_mirrors.cc links/decide_sync_link.cc links/link_metrics.cc links/link_reports.cc links/link_rules.cc
     links/mirror_states.cc links/accepted_configs.cc tier/decide_alter_bucket.cc tier/decide_topic_restore.cc
-    partitions/large_change.cc
+    partitions/large_change.cc links/groups_ahead.cc
     capacity.cc health/decide_losses.cc health/link_health.cc health/metadata_usage.cc
   DEPS base config wire meta place proto)
 moldau_test(cluster_test
@@ -22,7 +22,7 @@ moldau_test(cluster_test
     security/audit_calls_test.cc security/callers_test.cc security/decide_access_test.cc
     tier/decide_alter_bucket_test.cc topics/decide_configs_test.cc topics/decide_topics_test.cc
     topics/tiering_rules_test.cc tier/decide_topic_restore_test.cc
-    partitions/large_change_test.cc
+    partitions/large_change_test.cc links/groups_ahead_test.cc
     capacity_test.cc health/decide_losses_test.cc health/link_health_test.cc
   DEPS cluster)
 find_package(rapidcheck REQUIRED)

@@ -9,6 +9,7 @@
 #include "common/meta/link_pattern.h"
 #include "common/meta/reportable_text.h"
 #include "controller/cluster/links/decide_links.h"
+#include "controller/cluster/links/groups_ahead.h"
 #include "controller/cluster/links/limits.h"
 #include "controller/cluster/links/link_rules.h"
 #include "controller/cluster/links/mirror_states.h"
@@ -285,6 +286,9 @@ Decision<MirrorsReply> alter_mirrors(const MirrorsRequest& request, const meta::
     add_outcome(name, mirror_refused("The link does not mirror a topic of this name."), out.reply);
   }
   out.records = steps.take_records();
+  const meta::Link after = link_after_mirror_changes(**link, out.records, image);
+  if (after != **link)
+    *out.records.emplace(out.records.begin())->mutable_link() = meta::record_of(after);
   return out;
 }
 

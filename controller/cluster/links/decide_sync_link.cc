@@ -13,6 +13,7 @@
 #include "controller/cluster/brokers/producer_id_allocator.h"
 #include "controller/cluster/links/accepted_configs.h"
 #include "controller/cluster/links/decide_links.h"
+#include "controller/cluster/links/groups_ahead.h"
 #include "controller/cluster/links/limits.h"
 #include "controller/cluster/links/link_rules.h"
 #include "controller/cluster/links/mirror_tiering.h"
@@ -231,7 +232,9 @@ Verdict<void> MirrorUpdates::take_over(const meta::Topic& topic, const SourceTop
   mirror.first_offsets.assign(
       source.first_offsets().begin(),
       source.first_offsets().begin() + static_cast<std::ptrdiff_t>(topic.partitions.size()));
-  mirror.created_ms = 0;  // Its records may be behind the source's by any time.
+  // Transaction coordinators need the time of a takeover. The sign tells it from a creation, also
+  // for release 7cd35a5, which must assume that the records are behind the source's by any time.
+  mirror.created_ms = -std::max<std::int64_t>(request_.now_ms(), 0);
   ++mirror.attempt;
   const std::int32_t epoch =
       std::max(epoch_above(source), source.source_promoted_epoch() + meta::kMirrorEpochMargin);
@@ -378,14 +381,12 @@ Decision<proto::SyncLinkReply> sync_link(const proto::SyncLinkRequest& request,
     set_error(out.reply.mutable_error(), link.error());
     return out;
   }
-  if ((*link)->source_cluster_id.empty()) {
-    auto* record = out.records.emplace_back().mutable_link();
-    *record = meta::record_of(**link);
-    record->set_source_cluster_id(request.source_cluster_id());
-  }
   MirrorUpdates updates(request, **link, image, settings, random, out);
   updates.add_topics();
   updates.add_acls();
+  const meta::Link after = link_after_sync(**link, request, !updates.new_mirrors().empty(), image);
+  if (after != **link)
+    *out.records.emplace(out.records.begin())->mutable_link() = meta::record_of(after);
   for (const base::Uuid id : updates.new_mirrors()) reports.forget_topic(id);
   if (!updates.new_mirrors().empty() && !MUTANT("link-keeps-producer-ids")) {
     const std::uint64_t entropy = request.entropy() ^ random.next() ^ image.cluster_id().low;

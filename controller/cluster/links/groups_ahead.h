@@ -1,0 +1,19 @@
+// Tracks whether a link's groups may be ahead of their results, so that a failover can report that
+// without the source or the link's coordinator. It is pure.
+#pragma once
+
+#include <vector>
+
+#include "common/meta/image.h"
+#include "proto/link.pb.h"
+
+namespace controller::cluster {
+
+// Each returns the link as a decision leaves it. A new or resynced mirror lacks results for which
+// offsets may have been copied already.
+meta::Link link_after_sync(meta::Link link, const proto::SyncLinkRequest& request,
+                           bool has_new_mirrors, const meta::Image& image);
+meta::Link link_after_mirror_changes(meta::Link link, const std::vector<proto::Record>& changes,
+                                     const meta::Image& image);
+
+}  // namespace controller::cluster

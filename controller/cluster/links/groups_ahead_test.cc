@@ -1,0 +1,54 @@
+#include "controller/cluster/links/test_links.h"
+
+namespace controller::cluster {
+namespace {
+
+class GroupsAhead : public DecideLinks {
+ protected:
+  GroupsAhead() {
+    link.groups = {"*"};
+    update();
+    sync(source_topic("t"));
+  }
+
+  const meta::Link& stored() const { return *image->link(link.name); }
+  void catch_up_with(std::int64_t since) {
+    auto request = sync_request();
+    request.set_caught_up_with(since);
+    sync(request);
+  }
+};
+
+// Goal: an ordinary failover is no early one, even if the link gets a new mirror afterwards.
+TEST_F(GroupsAhead, EndsWhenTheMirrorsHaveCaughtUp) {
+  catch_up_with(stored().groups_ahead_since);
+  ask(Action::FAILOVER);
+  sync(source_topic("later"));
+  EXPECT_NE(stored().groups_ahead_since, 0);
+  EXPECT_EQ(stored().early_failover_at, 0);
+}
+
+// Goal: neither an outdated confirmation nor an update of the link hides an early failover.
+TEST_F(GroupsAhead, OutlastsOldConfirmationsAndUpdates) {
+  const std::int64_t first = stored().groups_ahead_since;
+  auto request = sync_request();
+  request.set_are_groups_ahead(true);
+  sync(request);
+  catch_up_with(first);
+  update();
+  ask(Action::FAILOVER);
+  update();
+  EXPECT_GT(stored().early_failover_at, first);
+}
+
+// Goal: a resync counts, because it may drop results.
+TEST_F(GroupsAhead, BeginsWithAResync) {
+  catch_up_with(stored().groups_ahead_since);
+  report([](Status& status) { status.set_problem(Status::MISSED_TOMBSTONES); });
+  EXPECT_EQ(stored().groups_ahead_since, 0);
+  ask(Action::RESYNC);
+  EXPECT_NE(stored().groups_ahead_since, 0);
+}
+
+}  // namespace
+}  // namespace controller::cluster
