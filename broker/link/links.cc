@@ -6,11 +6,13 @@
 
 #include "broker/link/check/link_checks.h"
 #include "broker/link/core/limits.h"
+#include "broker/link/failover_losses.h"
 #include "broker/link/fetch/mirror_set.h"
 #include "broker/link/in_process_net.h"
 #include "broker/link/replaceable_security.h"
 #include "broker/link/sync/link_sync.h"
 #include "broker/membership/controller_client.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/membership/registrar.h"
 #include "common/meta/reportable_text.h"
 #include "proto/link_methods.h"
@@ -105,6 +107,11 @@ void Links::on_change(meta::ImagePtr after, const meta::Delta& delta) {
   }
   follow_settings();
   for (auto& [name, running] : running_) {
+    // Every broker reports these, because the link may be deleted before it has a coordinator.
+    for (const auto& loss : {loss_by_early_failover(running->link),
+                             loss_by_unfinished_reversal(running->link, *image_)}) {
+      if (loss) node_.loss_reports->record(*loss);
+    }
     if (running->security == nullptr) continue;
     running->mirrors->on_image(*image_, &delta);
     running->sync->on_image(*image_);

@@ -50,12 +50,17 @@ def promote_beside_a_job(from_kafka: bool, sites: Sites) -> None:
     reader.finish()
 
 
-def fail_over_in_parts(sites: Sites) -> None:
+def mirror_a_job(sites: Sites) -> tuple[Any, Any, Link]:
     source, target = start_sites(sites, False)
-    a, b = source.bootstrap, target.bootstrap
-    commit(a, "billing", "orders", [2])
-    link = mirror_all(sites, a, b)
+    commit(source.bootstrap, "billing", "orders", [2])
+    link = mirror_all(sites, source.bootstrap, target.bootstrap)
     await_caught_up(link)
+    return source, target, link
+
+
+def fail_over_in_parts(sites: Sites) -> None:
+    source, target, link = mirror_a_job(sites)
+    a, b = source.bootstrap, target.bootstrap
     link.run("failover", "--topics", "invoices", "--yes")
     write(a, ["invoices"], 6)
     commit(a, "billing", "orders", [8])
@@ -89,12 +94,44 @@ def abort_after_a_promotion(sites: Sites) -> None:
     equal(committed(b, "billing", "orders")[0][0], 8, "the offset")
 
 
-def fail_over_twice(sites: Sites) -> None:
-    east, west = start_sites(sites, False)
+def fail_over_behind_retention(sites: Sites) -> None:
+    source, target, link = mirror_a_job(sites)
+    a, b = source.bootstrap, target.bootstrap
+    link.run("failover", "--topics", "invoices", "--yes")
+    write(a, ["invoices"], 6)
+    commit(a, "billing", "orders", [8])
+    await_hold(link, "invoices-0")
+    equal(losses(sites, b), [], "the losses while the job can repeat all its inputs")
+    sites.commands(a).run("topic", "delete-records", "orders", "--before", "5", "--yes")
+    link.until("the offset follows the deletion", lambda: committed(b, "billing", "orders")[0][0] == 5)
+    source.kill()
+    target.restart()
+    check("can skip their inputs" in link.run("failover", "--yes"), "the failover does not warn")
+    loss, = link.until("a loss", lambda: losses(sites, b))
+    check("ahead of their results" in loss["message"], loss)
+
+
+def expire_a_rewound_offset(sites: Sites) -> None:
+    east, west, link = mirror_a_job(sites)
     a, b = east.bootstrap, west.bootstrap
-    commit(a, "billing", "orders", [2])
-    link = mirror_all(sites, a, b)
-    await_caught_up(link)
+    link.run("failover", "--yes")
+    link.run("delete", "--yes")
+    commit(a, "late", "orders", [7])
+    back = sites.link(a, "back")
+    back.run("reverse", "--source", b, "--groups", "*", "--yes")
+    await_caught_up(back)
+    equal(committed(a, "late", "orders")[0][0], 0, "the offset of a group that the new source lacks")
+    sites.commands(b).run("topic", "delete-records", "orders", "--before", "2", "--yes")
+    back.run("verify")
+    read = run([sites.binaries / "moldau", "consume", "orders", "-g", "late", "-n", "1", "-f", "%o", "-b", a],
+               timeout=TIMEOUT)
+    equal(read.out.split(), ["2"], "the group's first record")
+    equal([loss["application"] for loss in back.until("a loss", lambda: losses(sites, a))], ["late"], "the losses")
+
+
+def fail_over_twice(sites: Sites) -> None:
+    east, west, link = mirror_a_job(sites)
+    a, b = east.bootstrap, west.bootstrap
     link.run("failover", "--yes")
     link.run("delete", "--yes")
     write(a, ["invoices"], 6)
@@ -172,6 +209,8 @@ def grow_a_queue(sites: Sites) -> None:
 def run_jobs(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {"jobs: offsets stop when the results are failed over": fail_over_in_parts,
                              "jobs: a failover during a reversal is a loss": fail_over_twice,
+                             "jobs: deleted inputs without results are a loss": fail_over_behind_retention,
+                             "jobs: retention passes an offset that a reversal has rewound": expire_a_rewound_offset,
                              "jobs: aborted records at the source hold nothing back": abort_after_a_promotion,
                              "jobs: a queue grows, and keeps its isolation level": grow_a_queue}, long=True)
     for name, from_kafka in ("Moldau", False), ("Apache Kafka", True):

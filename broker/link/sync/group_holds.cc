@@ -2,10 +2,12 @@
 // CopyBarrier says that the group's results are here.
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 
 #include "broker/link/sync/group_pass.h"
 #include "common/base/mutant.h"
+#include "proto/link.pb.h"
 
 namespace broker {
 namespace {
@@ -36,9 +38,35 @@ void GroupSync::Group::find_replays(std::optional<Waiting>& waiting) {
 }
 
 io::Task<void> GroupSync::look_at_ends(Pass& pass) {
+  pass.has_looked = true;
   const auto copies = co_await ends_.read(pass.link, pass.skipped_topics);
   if (copies) barrier_.observe(*copies);
   if (!copies) barrier_.fail(copies.error().what);
+}
+
+// The metadata keeps this, because a failover may come after this broker and the source have gone.
+io::Task<void> GroupSync::report_groups_ahead(Pass& pass) {
+  if (!is_ahead_unreported_) co_return;
+  proto::SyncLinkRequest request;
+  request.set_source_cluster_id(pass.link.source_cluster_id);
+  request.set_are_groups_ahead(true);
+  if (co_await host_.submit(std::move(request))) is_ahead_unreported_ = false;
+}
+
+io::Task<void> GroupSync::confirm_results(Pass& pass) {
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  if (ahead_since_ == 0 || is_ahead_unreported_ || pass.lacks_first_offsets || image == nullptr ||
+      is_promoted_link(pass.link, *image)) {
+    co_return;
+  }
+  if (!pass.followed.empty()) {
+    if (!pass.has_looked) co_await look_at_ends(pass);
+    if (barrier_.passed_look() < ahead_look_) co_return;
+  }
+  proto::SyncLinkRequest request;
+  request.set_source_cluster_id(pass.link.source_cluster_id);
+  request.set_caught_up_with(ahead_since_);
+  std::ignore = co_await host_.submit(std::move(request));  // The next pass repeats it.
 }
 
 io::Task<void> GroupSync::await_results(Pass& pass, meta::ImagePtr image,
@@ -58,22 +86,25 @@ io::Task<void> GroupSync::await_results(Pass& pass, meta::ImagePtr image,
       questions.push_back(question_here(*image, each, client::kEarliest));
   }
   const OffsetAnswers starts = co_await read_offsets(host_.local(), std::move(questions));
-  const meta::ImagePtr latest = host_.image_for(pass.link);
   for (Group& group : groups) {
-    // A failover, a resync or an election may have come in between.
-    std::erase_if(group.commits, [&](const Group::Commit& each) {
-      const bool is_outdated = !has_same_leader_epoch(*image, latest.get(), each.partition);
-      if (is_outdated) group.status.behind_on.insert(each.partition.first);
-      return is_outdated;
-    });
     if (!has_passed && std::ranges::any_of(group.commits, &Group::Commit::needs_results)) {
       hold_commits(pass, *image, starts, group);
     } else {
       histories_[group.status.name].waiting.reset();
     }
-    for (const Group::Commit& each : group.commits) {
-      if (each.rises()) group.status.behind_on.insert(each.partition.first);
-    }
+  }
+  co_await report_groups_ahead(pass);
+  const meta::ImagePtr latest = host_.image_for(pass.link);
+  for (Group& group : groups) {
+    std::erase_if(group.commits, [&](const Group::Commit& each) {
+      // A failover, a resync or an election may have come in between.
+      const bool is_outdated = !has_same_leader_epoch(*image, latest.get(), each.partition);
+      if (is_outdated || each.rises()) group.status.behind_on.insert(each.partition.first);
+      // OffsetFetch reports an offset that stays below the log's start.
+      const auto start = starts.find(each.partition);
+      return is_outdated || (is_ahead_unreported_ && each.rises() && each.expected >= 0 &&
+                             start != starts.end() && start->second == each.offset.offset);
+    });
   }
 }
 
@@ -97,6 +128,10 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
     if (const auto at = passed.offsets.find(partition);
         at != passed.offsets.end() && at->second.offset >= allowed.offset) {
       allowed = at->second;
+    } else if (each.needs_results() && allowed.offset > 0 &&
+               (each.is_replay || allowed.offset > each.expected) &&
+               !MUTANT("link-passes-deleted-inputs")) {
+      is_ahead_unreported_ = true;  // The results of the deleted records may not be here yet.
     }
     if (each.offset.offset <= allowed.offset) {
       group.commits.push_back(std::move(each));

@@ -59,6 +59,33 @@ TEST_F(LinkGroupHolds, FollowsAsFarAsTheResultsAreHere) {
   EXPECT_EQ(pass_at(10), 10);
 }
 
+// Goal: an offset passes deleted records only once the controller knows, unless their results are
+// here.
+TEST_F(LinkGroupHolds, ReportsInputsThatAreDeletedBeforeTheirResultsArrive) {
+  EXPECT_EQ(pass_at(20), 20);
+  there.topic_ends["out"] = 200;
+  EXPECT_EQ(pass_at(30), 20);
+  EXPECT_TRUE(submitted.empty());
+  ours.start = 30;
+  is_cut_off = true;
+  EXPECT_EQ(pass(), 20);
+  is_cut_off = false;
+  EXPECT_EQ(pass(), 30);
+  EXPECT_TRUE(submitted.at(0).are_groups_ahead());
+}
+
+// Goal: only a look after the mark confirms it, also if no offset changes.
+TEST_F(LinkGroupHolds, ConfirmsThatTheResultsHaveArrived) {
+  EXPECT_EQ(pass_at(20), 20);
+  here.link.groups_ahead_since = 77;
+  ours.topic_ends["out"] = 50;
+  pass();
+  EXPECT_TRUE(submitted.empty());
+  ours.topic_ends.clear();
+  pass();
+  EXPECT_EQ(submitted.at(0).caught_up_with(), 77);
+}
+
 // Goal: results in a topic or a partition that has no mirror yet count too.
 TEST_F(LinkGroupHolds, WaitsForNewTopicsAndPartitions) {
   EXPECT_EQ(pass_at(20), 20);
@@ -239,6 +266,7 @@ TEST_F(LinkGroupHolds, NamesAGroupWithoutAFirstOffset) {
   ours.groups["g"].error = Code::kCoordinatorLoadInProgress;
   EXPECT_EQ(pass_at(20), -1);
   EXPECT_EQ(groups->report().skipped.at(0).name, "g");
+  EXPECT_TRUE(submitted.at(0).are_groups_ahead());
   ours.groups["g"].error = Code::kNone;
   EXPECT_EQ(pass(), 20);
   EXPECT_TRUE(groups->report().skipped.empty());

@@ -110,6 +110,8 @@ struct GroupSync::Pass {
   std::vector<FollowedGroup> followed;
   std::vector<SkippedItem> skipped;
   bool is_complete = true;
+  bool has_looked = false;
+  bool lacks_first_offsets = false;
   client::FirstError errors;
 
   void skip(const std::string& group, std::string reason) {

@@ -86,12 +86,15 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
   co_await commit(pass, groups);
   for (Group& group : groups) {
     if (group.lacks_first_offset() && !group.status.is_held) {
+      pass.lacks_first_offsets = true;
+      if (ahead_since_ == 0) is_ahead_unreported_ = true;
       pass.skip(group.status.name,
                 "It may have no offset here yet in a partition, where its consumers would start by "
                 "their auto.offset.reset.");
     }
     pass.followed.push_back(std::move(group.status));
   }
+  if (pass.lacks_first_offsets) co_await report_groups_ahead(pass);
 }
 
 void GroupSync::Group::add_differences(client::Positions& largest,

@@ -55,6 +55,9 @@ io::Task<GroupSync::Outcome> GroupSync::pass(meta::Link link,
   Pass pass{.link = std::move(link),
             .skipped_topics = std::move(skipped_topics),
             .began = host_.source().now()};
+  if (std::exchange(ahead_since_, pass.link.groups_ahead_since) != pass.link.groups_ahead_since)
+    ahead_look_ = barrier_.last_look() + 1;
+  co_await report_groups_ahead(pass);
   if (auto lowered = co_await lower_dropped_offsets(pass); !lowered)
     co_return Outcome{.result = std::move(lowered)};
   if (!pass.link.groups.empty()) {
@@ -76,6 +79,7 @@ io::Task<GroupSync::Outcome> GroupSync::pass(meta::Link link,
   // Otherwise the last complete pass's report stays, so that a promotion overlooks no group.
   if (pass.is_complete) {
     co_await await_results_of_lowered(pass);
+    co_await confirm_results(pass);
     co_await count_members(pass);
     finish(pass);
   }

@@ -107,6 +107,8 @@ class GroupSync {
   void adopt_lowered_offsets(const Group& group);
   io::Task<void> await_results_of_lowered(Pass& pass);
   io::Task<void> look_at_ends(Pass& pass);
+  io::Task<void> report_groups_ahead(Pass& pass);
+  io::Task<void> confirm_results(Pass& pass);
   io::Task<client::Try<void>> list(Pass& pass);
   io::Task<void> recall_copied_groups(Pass& pass, const std::vector<admin::ListedGroup>& listed);
   io::Task<void> follow(Pass& pass, std::vector<admin::ListedGroup> listed);
@@ -139,6 +141,10 @@ class GroupSync {
   CopyBarrier barrier_;
   std::int64_t reversal_look_ = 0;                // This is the first look after the last lowering.
   std::optional<base::Instant> last_pass_began_;  // That pass was complete.
+  // The link has had this `groups_ahead_since` since before that look.
+  std::int64_t ahead_since_ = 0;
+  std::int64_t ahead_look_ = 0;
+  bool is_ahead_unreported_ = false;
   std::map<std::string, std::set<std::string>> active_;
   std::map<std::string, History, std::less<>> histories_;  // by group
   std::size_t history_count_ = 0;                          // It counts the offsets of all groups.

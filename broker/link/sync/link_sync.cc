@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/link/core/limits.h"
+#include "broker/link/failover_losses.h"
 #include "broker/link/sync/group_sync.h"
 #include "broker/link/sync/promoted_offsets.h"
 #include "broker/link/sync/topic_sync.h"
@@ -109,25 +110,6 @@ bool follows_the_same(const meta::Link& a, const meta::Link& b) {
          a.paused == b.paused;
 }
 
-// The offsets from which the groups would miss nothing are those of the source's own failover,
-// which neither cluster has kept.
-std::optional<meta::Loss> loss_by_early_failover(const meta::Link& link, const meta::Image& image) {
-  if (!link.reverse) return std::nullopt;
-  for (const auto& [name, topic] : image.topics()) {
-    if (!is_topic_of(link, topic.get()) || topic->mirror->state != meta::MirrorState::kFailedOver)
-      continue;
-    // The epoch keeps the loss of an earlier failover from covering this one.
-    return meta::Loss{
-        .kind = meta::LossKind::kApplication,
-        .message = "The link " + link.name + " was failed over, at leader epoch " +
-                   std::to_string(topic->mirror->promoted_epoch.value()) +
-                   ", before its reversal had caught up. Groups may skip records whose results "
-                   "were discarded. Before they start, move them back with `moldau group seek` to "
-                   "a time before the previous failover."};
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 base::BrokerId link_coordinator(const meta::Image& image, std::string_view link) {
@@ -158,9 +140,6 @@ void LinkSync::on_image(const meta::Image& image) {
   const bool coordinates = link != nullptr && link_coordinator(image, name_) == node_.broker_id;
   const bool has_news = link != nullptr && !follows_the_same(link_, *link);
   if (link != nullptr && *link != link_) link_ = *link;
-  // Every broker reports it, because the link may be deleted before it has a coordinator.
-  if (auto loss = link != nullptr ? loss_by_early_failover(*link, image) : std::nullopt)
-    node_.loss_reports->record(std::move(*loss));
   if (coordinates && term_ == nullptr) {
     term_ = std::make_unique<Term>(static_cast<SyncHost&>(*this));
     term_->scope.spawn(follow_topics(*term_));
@@ -292,7 +271,7 @@ void LinkSync::end_finished_reversal(const Term& term) {
     return;
   }
   const meta::ImagePtr image = node_.image();
-  const auto loss = loss_by_early_failover(link_, *image);
+  const auto loss = loss_by_unfinished_reversal(link_, *image);
   const bool is_settled =
       loss ? node_.loss_reports->record(*loss)
            : term.groups.has_results_of_lowered() || is_promoted_link(link_, *image);

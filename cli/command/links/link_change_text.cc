@@ -153,10 +153,24 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
   } else {
     summary += " It is unknown when the groups' offsets were last read.";
   }
-  if (!link.link().groups().empty() && (lag > 0 || unknown > 0 || gaps > 0))
-    summary += std::string(" ") + kRepeatedCopyWarning;
+  if (!link.link().groups().empty())
+    summary +=
+        " They cannot repeat records that the source has deleted, and do not go back for a mirror "
+        "that was added or resynced.";
   return mirror_partition_table(rows, color) + rows_left_out(total, "partitions", "--json") + "\n" +
          link_paragraph(summary, "");
+}
+
+std::optional<std::string> failover_warning(const proto::LinkRecord& link) {
+  if (link.reverse()) {
+    return "warning: the reversal has not caught up, so groups may skip records whose results it "
+           "has "
+           "discarded. Before they start, move them back with `moldau group seek` to a time before "
+           "the "
+           "previous failover";
+  }
+  if (link.groups_ahead_since() == 0) return std::nullopt;
+  return std::string("warning: ") + kGroupsAheadWarning;
 }
 
 std::int64_t open_transactions_of(const MirrorTopics& topics) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,12 +37,10 @@ std::vector<std::string> groups_active_at_source(const admin::LinkDescription& l
 // Returns the groups that have members or offsets of their own here.
 std::vector<std::string> moved_groups(const admin::LinkDescription& link);
 
-inline constexpr const char* kEarlyFailoverWarning =
-    "warning: the reversal has not caught up, so groups may skip records whose results it has "
-    "discarded. Before they start, move them back with `moldau group seek` to a time before the "
-    "previous failover";
-inline constexpr const char* kRepeatedCopyWarning =
-    "If a mirror that is behind was added, created again or resynced after offsets were copied, "
-    "groups skip the records whose results it lacks after a failover.";
+// Says why groups may skip records after a failover, if they may.
+std::optional<std::string> failover_warning(const proto::LinkRecord& link);
+inline constexpr const char* kGroupsAheadWarning =
+    "Groups may be ahead of the results that are copied, so a failover now can skip their inputs. "
+    "That lasts until the mirrors have caught up and every group has its offsets here.";
 
 }  // namespace cli

@@ -141,7 +141,8 @@ void MirrorStep::fail_over() {
   if (!topics.empty() && !(context_.json() && (options_.yes || options_.dry_run)))
     print_preface(context_, failover_text(link_, topics, context_.color() && !context_.json()));
   warn_of_skipped();
-  if (!topics.empty() && link_.link().reverse()) context_.remark(kEarlyFailoverWarning);
+  if (const auto warning = failover_warning(link_.link()); warning && !topics.empty())
+    context_.remark(*warning);
   if (!topics.empty() && admin::summarize(link_).state == admin::LinkState::kCaughtUp) {
     context_.remark("hint: the source answered a moment ago. If it is up, " +
                     calls_.command("promote") + " loses nothing");

@@ -170,9 +170,9 @@ std::string link_status_text(const LinkDescription& link, const LinkTextStyle& s
   }
   if (!rows.empty()) text += "\n" + mirror_partition_table(rows, style.color);
   text += link_group_table(link, style);
-  if (link.sync().group_count() > 0 && admin::summarize(link).lag_records > 0 &&
-      !std::ranges::all_of(link.topics(), admin::is_caught_up))
-    text += "\n" + link_paragraph(kRepeatedCopyWarning, "");
+  if (link.link().groups_ahead_since() != 0 &&
+      !std::ranges::all_of(link.topics(), admin::is_promoted))
+    text += "\n" + link_paragraph(kGroupsAheadWarning, "");
   if (!link.sync().offsets_held_by().empty())
     text += "\n" + link_paragraph(link.sync().offsets_held_by(), "");
   NamesByReason skipped;

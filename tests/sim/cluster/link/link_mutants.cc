@@ -3,6 +3,7 @@
 
 int main(int argc, char** argv) {
   constexpr const char* kMutants[] = {"follower-keeps-another-copy", "link-does-not-clamp-groups",
-                                      "link-trusts-stored-offsets"};
+                                      "link-trusts-stored-offsets",  "link-follows-after-failover",
+                                      "link-believes-one-broker",    "link-passes-deleted-inputs"};
   return sim::try_mutants(kMutants, argc, argv);
 }

@@ -315,7 +315,8 @@ class Switchover {
         if (!std::ranges::all_of(topic.partitions(), admin::is_reported))
           return "a report is missing";
       }
-      if (status->link().reverse()) run_.expected_losses.insert(meta::LossKind::kApplication);
+      if (status->link().reverse() || status->link().groups_ahead_since() != 0)
+        run_.expected_losses.insert(meta::LossKind::kApplication);
       for (const auto& topic : status->topics()) name_losses(topic);
       return "";
     });
