@@ -82,6 +82,10 @@ void Controller::Core::answer(const std::string& bytes, Decide& decide, io::RpcR
   if constexpr (requires { decision.reply.set_offset(0); }) {
     decision.reply.set_offset(decision.records.empty() ? -1 : index.value());
   }
+  // A link's coordinator also asks in order to learn whether its metadata is current.
+  if constexpr (std::is_same_v<Reply, proto::SyncLinkReply>) {
+    if (decision.records.empty()) decision.reply.set_offset(state_.head()->offset().value());
+  }
   if constexpr (std::is_same_v<Reply, proto::RegisterBrokerReply>) {
     if (!decision.records.empty()) decision.reply.set_broker_epoch(index.value());
   }

@@ -55,15 +55,15 @@ TEST_F(OffsetsInAResync, AreLoweredToThePromotion) {
                  {"new", {.offsets = {{"t", 90}}, .leader_epoch = 500}},
                  {"unknown", {.offsets = {{"t", 90}}}}};
   PromotedOffsets promoted;
-  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image)));
+  ASSERT_TRUE(run(promoted.pass(*this, here.link, here.image)));
   EXPECT_EQ(ours.commit_count, 0) << "the mirror has lost nothing";
   here.elect_uncleanly("t");
-  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image)));
+  ASSERT_TRUE(run(promoted.pass(*this, here.link, here.image)));
   EXPECT_EQ(offset("followed"), ours.epoch_end);
   EXPECT_EQ(offset("old"), ours.epoch_end);
   EXPECT_EQ(ours.commit_count, 2);
   ours.groups["old"].offsets["t"] = 90;
-  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image)));
+  ASSERT_TRUE(run(promoted.pass(*this, here.link, here.image)));
   EXPECT_EQ(ours.commit_count, 2);
 }
 
@@ -74,9 +74,13 @@ TEST_F(OffsetsInAResync, AreLoweredBeforeAFailover) {
   ours.groups = {{"followed", {.offsets = {{"t", 900}}, .marked = 900}},
                  {"reader", {.offsets = {{"t", 900}}, .leader_epoch = 3}}};
   PromotedOffsets promoted;
-  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image)));
+  ASSERT_TRUE(run(promoted.pass(*this, here.link, here.image)));
   EXPECT_EQ(ours.commit_count, 0);
-  ASSERT_TRUE(run(promoted.pass(local(), here.link, here.image, /*includes_mirrors=*/true)));
+  controller_offset = here.image->offset().value() + 1;
+  ASSERT_TRUE(run(promoted.pass(*this, here.link, here.image, /*includes_mirrors=*/true)));
+  EXPECT_EQ(ours.commit_count, 0) << "the leader may have been replaced";
+  --controller_offset;
+  ASSERT_TRUE(run(promoted.pass(*this, here.link, here.image, /*includes_mirrors=*/true)));
   EXPECT_LT(offset("followed"), 900);
   EXPECT_EQ(ours.groups.at("followed").marked, offset("followed"));
   EXPECT_EQ(offset("reader"), 900);

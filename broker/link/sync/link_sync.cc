@@ -251,8 +251,7 @@ io::Task<void> LinkSync::limit_promoted_offsets(Term& term) {
   for (bool was_good = true;;) {
     const auto followed = term.group_progress.complete_since;
     const bool is_stalled = !followed || local().now() - *followed > 2 * kGroupPassInterval;
-    const client::Try<void> result =
-        co_await offsets.pass(local(), link_, node_.image(), is_stalled);
+    const client::Try<void> result = co_await offsets.pass(*this, link_, node_.image(), is_stalled);
     if (std::exchange(was_good, result.has_value()) && !result) {
       node_.diag.warn("link",
                       "group offsets beyond the end of a truncated mirror cannot be lowered yet",

@@ -101,8 +101,9 @@ io::Task<std::vector<client::TopicPartition>> unconfirmed_leaders(
   if (asked.empty()) co_return unconfirmed;
   proto::SyncLinkRequest nothing;
   nothing.set_source_cluster_id(link.source_cluster_id);
-  const bool has_answered = (co_await host.submit(std::move(nothing))).has_value();
-  const meta::ImagePtr latest = has_answered ? host.image_for(link) : nullptr;
+  const auto reply = co_await host.submit(std::move(nothing));
+  meta::ImagePtr latest = reply ? host.image_for(link) : nullptr;
+  if (latest != nullptr && latest->offset().value() < reply->offset()) latest = nullptr;
   for (const OffsetQuestion& each : asked) {
     const auto& [topic, index] = each.partition;
     const meta::Partition* now = latest ? latest->partition(topic, index) : nullptr;

@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "broker/link/sync/sync_host.h"
 #include "common/base/ids.h"
 #include "common/base/uuid.h"
 #include "common/client/client.h"
@@ -14,9 +15,9 @@ namespace broker {
 
 class PromotedOffsets {
  public:
-  // A topic that fails is tried again in the next pass. The client outlives the task. While the
+  // A topic that fails is tried again in the next pass. The host outlives the task. While the
   // groups are not followed, `includes_mirrors` lowers the link's own offsets before a failover.
-  io::Task<client::Try<void>> pass(client::Client& local, meta::Link link, meta::ImagePtr image,
+  io::Task<client::Try<void>> pass(SyncHost& host, meta::Link link, meta::ImagePtr image,
                                    bool includes_mirrors = false);
 
  private:

@@ -220,7 +220,9 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) override {
     submitted.push_back(std::move(request));
     if (is_cut_off) co_return std::unexpected(client::Error{.what = "no controller answers"});
-    co_return proto::SyncLinkReply();
+    proto::SyncLinkReply reply;
+    reply.set_offset(controller_offset);
+    co_return reply;
   }
 
   void add_mirror(const std::string& name) {
@@ -234,6 +236,7 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   std::shared_ptr<config::SecurityConfig> security = std::make_shared<config::SecurityConfig>();
   std::vector<proto::SyncLinkRequest> submitted;
   bool is_cut_off = false;
+  std::int64_t controller_offset = -1;
 
  private:
   config::BrokerConfig config_;

@@ -357,7 +357,8 @@ Verdict<const meta::Link*> find_synced_link(const proto::SyncLinkRequest& reques
   }
   auto link = find_link(request.link(), image);
   if (!link) return link;
-  if ((*link)->paused) return refuse(ErrorCode::kPolicyViolation, "The link is paused.");
+  if ((*link)->paused && request.topics_size() + request.acls_size() > 0)
+    return refuse(ErrorCode::kPolicyViolation, "The link is paused.");
   const std::string& id = request.source_cluster_id();
   if (auto other = check_source_cluster_id(id, image); !other) {
     return std::unexpected(other.error());
