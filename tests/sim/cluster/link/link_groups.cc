@@ -5,6 +5,8 @@
 #include <tuple>
 
 #include "common/client/group_member.h"
+#include "common/meta/tier/loss.h"
+#include "tests/sim/cluster/link/link_outcome.h"
 
 namespace sim {
 
@@ -59,9 +61,9 @@ std::optional<client::CommittedOffset> LinkGroups::position_at_target(std::int32
       !leads_to(read, watch_.view(source_, kOrders, index).last)) {
     return std::nullopt;
   }
-  // An offset in the records that both have may be from before the takeover, and is lowered too.
   const auto& mirror = source_.image().topic(kOrders)->mirror;
-  if (!mirror || read->leader_epoch < mirror->promoted_epoch.value()) return std::nullopt;
+  if (!mirror || read->leader_epoch < mirror->promoted_epoch.value())
+    may_be_lowered_[{moving, index}].insert(read->end);
   return {{.offset = read->end, .leader_epoch = read->leader_epoch}};
 }
 
@@ -83,7 +85,9 @@ io::Task<void> LinkGroups::consume_at_target(client::Client* kafka) {
       break;
     }
     for (const auto& [partition, position] : positions) {
-      committed_at_target_[{moving, partition.second}] = position.offset;
+      const Place place{moving, partition.second};
+      if (!may_be_lowered_[place].contains(position.offset))
+        committed_at_target_[place] = position.offset;
     }
     if (!co_await kafka->pause(milliseconds(random_.between(1, 500)))) co_return;
   }
@@ -97,9 +101,12 @@ io::Task<void> LinkGroups::read_at_target(client::Client* kafka) {
     due = kafka->now() + milliseconds(random_.between(200, 1000));
     const std::uint64_t number = ++started_reads_;
     bool has_both = true;
+    client::Assignment partitions;
+    for (std::int32_t index = 0; watch_.view(source_, kOrders, index).lineage; ++index)
+      partitions[kOrders].push_back(index);
     for (const std::string& group : {following, moving}) {
       auto committed_before = committed_at_target_;
-      const auto offsets = co_await client::fetch_committed(*kafka, group, true);
+      const auto offsets = co_await client::fetch_start_offsets(*kafka, group, partitions);
       has_both = has_both && offsets.has_value();
       if (!offsets || is_stopped_) continue;
       for (const auto& [partition, committed] : *offsets) {
@@ -124,20 +131,49 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
                         static_cast<std::uint64_t>(offset));
   }
   if (offset < committed_before) wrong("is behind what its member committed,", committed_before);
-  // A former mirror raises a copied offset to its log's start, which skips nothing.
-  if (!view.is_mirror && std::max(offset, before) <= view.start) return;
-  if (offset < before) wrong("was rewound from", before);
+  if (offset < before && !may_be_lowered_[place].contains(before))
+    wrong("was rewound from", before);
   if (offset > view.visible_max) wrong("is beyond the mirror's end", view.visible_max);
-  if (place.first == following && view.promoted_at >= 0 && !view.is_mirror &&
-      offset > view.promoted_at) {
+  const bool is_following = place.first == following;
+  const bool is_past_promotion =
+      is_following && view.promoted_at >= 0 && !view.is_mirror && offset > view.promoted_at;
+  if (is_past_promotion)
     wrong("skips records that were written after the promotion at", view.promoted_at);
-  }
-  const bool is_clamped =
-      offset <= view.start || view.high_watermarks.contains(offset) || offset == view.promoted_at;
   if (offset > 0 && offset == before) return;  // Its origin was checked when it was first read.
-  if (!sent_[place].contains(offset) && (!is_clamped || offset > at_source_[place])) {
-    wrong("was never committed, and the source has", at_source_[place]);
+  const std::int64_t copied_max = at_failover_ ? (*at_failover_)[place] : at_source_[place];
+  const bool is_sent = sent_[place].contains(offset);
+  if (is_sent && (!is_following || offset <= copied_max)) return;
+  const bool is_start = view.starts.contains(offset);
+  // A reversal sets a group that the source lacks to the first record.
+  if (is_start && !may_be_lowered_[place].empty()) return;
+  if (offset > copied_max && is_start) {
+    skipping_.insert(place.first);
+  } else if (offset > copied_max ||
+             !(is_start || view.high_watermarks.contains(offset) || offset == view.promoted_at)) {
+    wrong("was not committed before the switch, when the source had", copied_max);
   }
+}
+
+void LinkGroups::expect_repeats() {
+  for (const std::string& topic : topics_of(source_)) {
+    for (std::int32_t index = 0; source_.image().partition(topic, index) != nullptr; ++index) {
+      const LeadersView& theirs = watch_.view(source_, topic, index);
+      if (theirs.last_stable < theirs.end ||
+          theirs.end > watch_.view(target_, topic, index).promoted_at)
+        may_repeat_ = true;
+    }
+  }
+}
+
+void LinkGroups::on_failover() {
+  may_repeat_ = true;
+  at_failover_ = at_source_;
+}
+
+std::string LinkGroups::unreported_skip() {
+  std::set<std::string> unnamed = skipping_;
+  for (const auto& [id, loss] : target_.image().losses()) unnamed.erase(loss->application);
+  return unnamed.empty() ? "" : "no loss says that " + *unnamed.begin() + " skips deleted records";
 }
 
 std::string LinkGroups::difference() {
@@ -145,12 +181,9 @@ std::string LinkGroups::difference() {
     if (place.first != following) continue;
     const LeadersView& view = watch_.view(target_, kOrders, place.second);
     if (view.lineage == nullptr) continue;
-    const std::int64_t expected = view.is_mirror ? offset : std::min(offset, view.promoted_at);
+    const std::int64_t expected =
+        view.is_mirror ? offset : std::max(view.start, std::min(offset, view.promoted_at));
     if (read_[place] == expected || (may_repeat_ && read_[place] < expected)) continue;
-    if (!view.is_mirror && read_[place] > expected && read_[place] <= view.start) continue;
-    const auto& mirror = target_.image().topic(kOrders)->mirror;
-    if (mirror && mirror->state == meta::MirrorState::kFailedOver && read_[place] < expected)
-      continue;
     return following + " has the offset " + std::to_string(read_[place]) + " instead of " +
            std::to_string(expected) + " for partition " + std::to_string(place.second);
   }

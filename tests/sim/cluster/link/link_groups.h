@@ -35,8 +35,12 @@ class LinkGroups {
   bool has_read() const { return finished_read_ >= wanted_read_; }
   // Returns how the first group's offsets at the mirror differ from the source's, or "".
   std::string difference();
-  // From now on, an offset that is behind the source's is no difference.
-  void expect_repeats() { may_repeat_ = true; }
+  std::string unreported_skip();
+  // The status says after a promotion that offsets are held back. They may then stay behind, if the
+  // source really has an open transaction or further records.
+  void expect_repeats();
+  // The offsets may stay behind, and those that the source gets from now on must not arrive.
+  void on_failover();
   // Ends all checks and commits.
   void stop() {
     is_stopped_ = true;
@@ -71,6 +75,12 @@ class LinkGroups {
   std::map<Place, std::int64_t> at_source_;       // These offsets were sent last, and only rise.
   std::map<Place, std::set<std::int64_t>> sent_;  // to either cluster
   std::map<Place, std::int64_t> committed_at_target_;  // by the member
+  // The member has committed these during a reversal, in records that both clusters have. They look
+  // like offsets from before the takeover, so the link may lower them.
+  std::map<Place, std::set<std::int64_t>> may_be_lowered_;
+  std::optional<std::map<Place, std::int64_t>> at_failover_;
+  std::set<std::string>
+      skipping_;  // These groups have skipped deleted records, which needs a loss.
   std::map<Place, std::int64_t> read_;
 };
 

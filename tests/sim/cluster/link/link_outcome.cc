@@ -50,9 +50,9 @@ io::Task<void> consume_committed(client::Client* kafka, client::TopicPartition p
   consumed->is_done = true;
 }
 
-io::Task<void> commit_first_offset(client::Client* kafka, std::string group,
+io::Task<void> commit_first_offset(client::Client* kafka, std::string group, std::int64_t offset,
                                    std::shared_ptr<bool> is_done) {
-  const client::Positions first{{{kOrders, 0}, 0}};
+  const client::Positions first{{{kOrders, 0}, offset}};
   const client::Committer committer{.group = std::move(group)};
   *is_done = (co_await client::try_commit(*kafka, committer, first, kafka->deadline())).has_value();
 }
@@ -134,6 +134,8 @@ std::string mirror_difference(Site& source, Site& target, LogWatch& watch) {
     }
     if (ours.start < theirs.start) return name + " has records that the source has deleted";
     if (ours.last_stable < theirs.last_stable) return name + " has a transaction that has ended";
+    if (target.image().link(mirror->mirror->link)->groups_ahead_since != 0)
+      return "the link still says that groups may be ahead";
   }
   return "";
 }
@@ -216,17 +218,16 @@ void check_order(Site& site, LogWatch& watch, const std::string& topic) {
   }
 }
 
-bool add_idle_group(Site& source) {
+bool add_idle_group(Site& source, LogWatch& watch) {
   const auto is_done = std::make_shared<bool>();
-  io::spawn(commit_first_offset(&source.new_client("idle"), "idle-from-" + source.name, is_done));
+  io::spawn(commit_first_offset(&source.new_client("idle"), "idle-from-" + source.name,
+                                watch.view(source, kOrders, 0).start, is_done));
   return source.world.run_until([&] { return *is_done; }, std::chrono::seconds(1));
 }
 
 void check_skips_are_losses(Site& target, LogWatch& watch) {
   const base::Offset end(watch.view(target, kOrders, 0).skipped_to);
   const meta::Image& image = target.image();
-  // The idle group had then lost its place at the source before the copy began.
-  if (image.topic(kOrders)->mirror->first_offsets.front() > 0) return;
   const auto covers = [&](const meta::Loss* loss) { return loss->start < end && loss->end >= end; };
   if (end.value() == 0 ||
       std::ranges::any_of(meta::losses_of(image, image.topic(kOrders)->id, 0), covers))

@@ -30,7 +30,7 @@ void check_acknowledged(Site& site, LogWatch& watch, const LinkProducer& produce
 void check_order(Site& site, LogWatch& watch, const std::string& topic);
 
 // Commits the offset 0 of the first partition of kOrders for a followed group, in one attempt.
-bool add_idle_group(Site& source);
+bool add_idle_group(Site& source, LogWatch& watch);
 // That group misses all that the mirror skips, so a loss must cover it.
 void check_skips_are_losses(Site& target, LogWatch& watch);
 

@@ -19,9 +19,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr const char* kLongTombstoneRetentionMs = "86400000";
-constexpr const char* kTopicOfSecondSite = "local";
-
 // Runs one link from its creation until its topics are writable. Each step returns false once the
 // run has failed.
 class Migration {
@@ -54,7 +51,7 @@ class Migration {
   bool run() {
     const bool has_idle_group =
         !plan_.is_reverse && random_.chance(1, 2) &&
-        sites_.insist("no offset is committed", [this] { return add_idle_group(source_); });
+        sites_.insist("no offset is committed", [this] { return add_idle_group(source_, watch_); });
     if (!create_link() || !mirror_under_faults() || !check_mirrors()) return false;
     if (has_idle_group) check_skips_are_losses(target_, watch_);
     if (random_.chance(1, 4)) promote_too_early();
@@ -160,8 +157,8 @@ class Migration {
     if (pauses) admin_.set_paused(false);
     if (!pauses) faults_.end_separation();
     // The mirror may meet a later start while it skips that gap, which the source then loses.
-    if (!random_.chance(1, 3)) return;
-    world_.run_for(sites_.any_span(1000));
+    if (!pauses && !random_.chance(1, 3)) return;
+    if (!pauses) world_.run_for(sites_.any_span(1000));
     faults_.lose_deletion(source_, kOrders, watch_.view(source_, kOrders, 0).last_stable);
   }
 
@@ -247,8 +244,7 @@ class Migration {
     if (!is_done || !sites_.insist("offsets cannot be read", [&] { return groups_.has_read(); }))
       return false;
     if (!groups_.difference().empty() && admin_.holds_offsets()) groups_.expect_repeats();
-    const std::string difference = groups_.difference();
-    if (!difference.empty()) sites_.facts.wrong("after the promotion, " + difference);
+    if (const auto why = groups_.difference(); !why.empty()) sites_.facts.wrong(why + " at once");
     return sites_.await("the promotion is incomplete",
                         [this] { return unpromoted_partition(source_, target_); });
   }
@@ -290,6 +286,7 @@ class Migration {
     if (random_.chance(2, 3)) faults_.separate_before_failover(target_);
     world_.run_for(sites_.any_span(1000));
     sites_.await("the topics do not fail over", [this] { return admin_.fail_over(); });
+    groups_.on_failover();
     world_.run_for(sites_.any_span(2000));
     sites_.pause_producers(source_);
     groups_.set_paused(true);
@@ -321,6 +318,7 @@ class Migration {
       if (why.empty()) why = sites_.busy_producer(target_);
       if (why.empty()) why = replication_backlog(target_, watch_);
       if (why.empty()) why = open_transaction(target_, watch_);
+      if (why.empty()) why = groups_.unreported_skip();
       return why.empty() ? groups_.difference() : why;
     });
     if (!is_at_rest) return false;
@@ -350,30 +348,6 @@ class Migration {
   LinkAdmin admin_;
   LinkGroups groups_;
 };
-
-bool start_sites(TwoSites& sites, bool has_short_retention) {
-  sites.a.cluster.start();
-  sites.b.cluster.start();
-  const bool has_topics = sites.insist("the topics are not created", [&] {
-    return sites.a.create_topic(kOrders, 2, 3, {}) &&
-           sites.a.create_topic(kKeyed, 1, 3,
-                                {{"cleanup.policy", "compact"},
-                                 {"segment.ms", "1500"},
-                                 {"min.cleanable.dirty.ratio", "0.01"},
-                                 {"delete.retention.ms",
-                                  has_short_retention ? "10000" : kLongTombstoneRetentionMs}}) &&
-           sites.a.create_topic(kUnclean, 1, 2, {{"min.insync.replicas", "1"}}) &&
-           sites.b.create_topic(kTopicOfSecondSite, 1, 3, {});
-  });
-  if (!has_topics) return false;
-  sites.start_producers(sites.a);
-  // The second cluster's brokers hand out producer IDs before it has a link.
-  for (int count = 0; count < 2; ++count) sites.add_producer(sites.b, {{kTopicOfSecondSite}});
-  sites.world.run_for(milliseconds(sites.random.between(500, 3000)));
-  if (sites.random.chance(1, 3)) sites.delete_records(sites.a);
-  sites.pause_producers(sites.b);
-  return true;
-}
 
 }  // namespace
 

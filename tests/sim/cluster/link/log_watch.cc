@@ -263,6 +263,7 @@ void LogWatch::update_view(Replica& replica, bool is_mirror) {
   }
   view.visible_max = std::max(view.visible_max, now.visible.value());
   view.high_watermarks.insert(now.visible.value());
+  view.starts.insert(now.start.value());
   const std::int32_t epoch = now.leader_epoch.value();
   if (epoch >= view.leader_epoch) {
     if (!is_mirror && replica.source != nullptr && (view.is_mirror || view.leader_epoch < 0)) {

@@ -46,6 +46,7 @@ struct LeadersView {
   std::int64_t visible_max = 0;
   std::int64_t skipped_to = 0;  // A mirror's leader has gone on here, behind deleted records.
   std::set<std::int64_t> high_watermarks;  // Any of its leaders has had these.
+  std::set<std::int64_t> starts;           // The same holds for these.
   // The source showed this batch when the last attempt to promote began.
   const KnownBatch* promised = nullptr;
   std::int32_t promised_attempt = 0;

@@ -84,4 +84,29 @@ void TwoSites::delete_records(Site& site) {
   site.delete_records(topic, 0, random.chance(1, 2) ? stable : random.between(0, stable + 1));
 }
 
+bool start_sites(TwoSites& sites, bool has_short_retention) {
+  constexpr const char* kTopicOfSecondSite = "local";
+  sites.a.cluster.start();
+  sites.b.cluster.start();
+  const bool has_topics = sites.insist("the topics are not created", [&] {
+    return sites.a.create_topic(kOrders, 2, 3, {}) &&
+           sites.a.create_topic(kKeyed, 1, 3,
+                                {{"cleanup.policy", "compact"},
+                                 {"segment.ms", "1500"},
+                                 {"min.cleanable.dirty.ratio", "0.01"},
+                                 {"delete.retention.ms",
+                                  has_short_retention ? "10000" : kLongTombstoneRetentionMs}}) &&
+           sites.a.create_topic(kUnclean, 1, 2, {{"min.insync.replicas", "1"}}) &&
+           sites.b.create_topic(kTopicOfSecondSite, 1, 3, {});
+  });
+  if (!has_topics) return false;
+  sites.start_producers(sites.a);
+  // The second cluster's brokers hand out producer IDs before it has a link.
+  for (int count = 0; count < 2; ++count) sites.add_producer(sites.b, {{kTopicOfSecondSite}});
+  sites.world.run_for(std::chrono::milliseconds(sites.random.between(500, 3000)));
+  if (sites.random.chance(1, 3)) sites.delete_records(sites.a);
+  sites.pause_producers(sites.b);
+  return true;
+}
+
 }  // namespace sim

@@ -45,4 +45,8 @@ class TwoSites {
   std::vector<std::unique_ptr<LinkProducer>> producers;
 };
 
+inline constexpr const char* kLongTombstoneRetentionMs = "86400000";
+// Starts both clusters with their topics and producers. Returns false if the run has failed.
+bool start_sites(TwoSites& sites, bool has_short_retention);
+
 }  // namespace sim
