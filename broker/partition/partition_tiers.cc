@@ -30,6 +30,7 @@ TierState PartitionTiers::state() {
       .is_tiered = locked.config->remote_storage_enable,
       .is_unavailable = locked.state.is_truncating() || locked.state.closed() != ErrorCode::kNone,
       .leader_epoch = locked.state.leader_epoch()};
+  state.awaits_cut = state.is_tiered;
   if (state.is_unavailable) return state;
   state.awaits_manifest = locked.state.as<ReplicaState::AwaitingManifest>() != nullptr;
   state.leads = locked.state.leadership() || state.awaits_manifest;
@@ -47,7 +48,8 @@ TierState PartitionTiers::state() {
   if (const auto* mirror = locked.state.as<ReplicaState::LeadingMirror>())
     state.rewind_to = mirror->rewind_to;
   if (reported_in_ == state.leader_epoch) {
-    state.awaits_cut = !report_.has_problem && report_.agrees_after != state.truncations;
+    state.awaits_cut = report_.agrees_after != state.truncations;
+    if (report_.has_problem && MUTANT("tier-resync-ends-in-an-outage")) state.awaits_cut = false;
     state.bucket_failing_since = bucket_failing_since_;
   }
   state.gap = locked.log->next_gap();

@@ -45,7 +45,7 @@ struct TierState {
   // The copier of a mirror is to make the log end at this offset, which is among the remote
   // records.
   std::optional<base::Offset> rewind_to;
-  // The copier works, and has yet to take out of the manifest what the log has truncated.
+  // The copier has yet to confirm that the manifest lists nothing that the log has truncated.
   bool awaits_cut = false;
   std::optional<base::WallMs> bucket_failing_since;
   std::uint64_t local_bytes = 0;

@@ -23,6 +23,17 @@ std::int64_t whole_milliseconds(base::Duration span) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(span).count();
 }
 
+// The controller does not end a resync while it hears of this problem.
+void describe_bucket_wait(const TierState& tiers, std::uint32_t failures,
+                          proto::MirrorPartitionStatus& status) {
+  if (!tiers.awaits_cut && !tiers.rewind_to) return;
+  // A working bucket needs a few seconds too.
+  if (!tiers.bucket_failing_since && failures < 2 * kMirrorFailuresUntilProblem) return;
+  status.set_problem(proto::MirrorPartitionStatus::STORAGE);
+  status.set_message(
+      "The resync waits for the bucket, which may have records that it must discard.");
+}
+
 }  // namespace
 
 MirrorSet::MirrorSet(Node& node, const meta::Link& link, Parts parts, base::Random random,
@@ -225,7 +236,10 @@ void MirrorSet::describe(proto::ReportLinksRequest::Link& report) {
       topic_id = key.topic_id;
       meta::to_proto(topic_id, topic->mutable_topic_id());
     }
-    describe(item, *topic->add_partitions());
+    proto::MirrorPartitionStatus& status = *topic->add_partitions();
+    describe(item, status);
+    if (item.is_in(meta::MirrorState::kResyncing))
+      describe_bucket_wait(item.partition->tiers.state(), item.backoff.failures(), status);
   }
 }
 

@@ -168,6 +168,10 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
     enter(at, Phase::kPaused);
     return;
   }
+  // Nothing is discarded before the bucket has answered, and nothing appended before it has the
+  // cut.
+  if (item.is_in(meta::MirrorState::kResyncing) && item.partition->tiers.state().awaits_cut)
+    return retry(at, item.problem, item.message);
   const Partition::Bounds bounds = item.partition->bounds();
   // A lost segment is copied again with all that follows it.
   if (const auto gap = next_gap_of(*item.partition);

@@ -31,6 +31,7 @@ PartitionCopier::PartitionCopier(const CopyServices& services, std::shared_ptr<P
                 .broker = services.self}) {
   serve(std::move(earlier.manifest));
   reused_epoch_start_ = earlier.reused_epoch_start;
+  truncations_in_resync_ = earlier.truncations_in_resync;
   // The partitions of a broker that has just started take their turns over the whole interval.
   const std::int64_t interval_ms = services.config.orphan_interval_ms;
   audit_at_ = services.objects.home.now() +
@@ -42,7 +43,8 @@ PartitionCopier::Handover PartitionCopier::hand_over(base::LeaderEpoch next_epoc
   const bool is_stored_so = manifest_ == nullptr || served_ == manifest_;
   return {.manifest = next_epoch == epoch_ + 1 && is_stored_so ? served_ : nullptr,
           .reused_epoch_start = reused_epoch_start_,
-          .was_elected_uncleanly = was_elected_uncleanly_};
+          .was_elected_uncleanly = was_elected_uncleanly_,
+          .truncations_in_resync = truncations_in_resync_};
 }
 
 Step PartitionCopier::next_step() {
@@ -122,18 +124,25 @@ std::optional<LeaderLog> PartitionCopier::read_log() {
 }
 
 Step PartitionCopier::reconcile(const TierState& state) {
-  agrees_ = false;
+  agrees_ = is_within_log_ = false;
   auto log = read_log();
   if (!log) return Step::kNone;
   compared_end_ = log->end;
+  const bool is_resyncing = partition_->bounds().is_resyncing;
+  const bool has_discarded = truncations_in_resync_.value_or(truncations_) != truncations_;
   // A mirror's leader truncates its log when the source has lost records.
-  log->was_truncated = has_agreed_ || (partition_->is_mirror() && !state.awaits_manifest &&
-                                       log->end > base::Offset(0));
+  log->was_truncated =
+      has_agreed_ || has_discarded ||
+      (partition_->is_mirror() && !state.awaits_manifest && log->end > base::Offset(0));
   const Lineage lineage = compare_lineage(*manifest_, *log);
   if (services_.objects.ownership.is_read_only()) return serve_read_only(state, lineage);
   if (lineage.kind != Lineage::Kind::kBehind) partition_->tiers.end_manifest_wait(epoch_);
   switch (lineage.kind) {
     case Lineage::Kind::kAgrees:
+      // A manifest of an earlier leader may still arrive, and list the discarded records.
+      if (has_discarded && (!is_committed_ || manifest_->start < state.start))
+        return after_claim(Step::kRewrite);
+      break;
     case Lineage::Kind::kGap:
       break;
     case Lineage::Kind::kBehind:
@@ -149,11 +158,13 @@ Step PartitionCopier::reconcile(const TierState& state) {
       diverged_at_ = lineage.offset;
       if (!is_claimed_) return Step::kClaim;
       // A mirror only follows its source, or a command.
-      return (partition_->is_mirror() && has_agreed_) || partition_->bounds().is_resyncing ||
+      return (partition_->is_mirror() && has_agreed_) || is_resyncing || has_discarded ||
                      losses_.record_cut(*manifest_, lineage.offset)
                  ? Step::kCut
                  : Step::kNone;
   }
+  is_within_log_ = true;
+  truncations_in_resync_ = is_resyncing ? std::optional(truncations_) : std::nullopt;
   serve(manifest_);
   if (!pass_gap(state)) {
     report_gap(state);
@@ -236,16 +247,13 @@ void PartitionCopier::publish(const TierState& state) {
   const base::WallMs now = services_.clock.wall_ms();
   const base::Offset from = std::max(state.local_start, state.copied.value_or(state.start));
   const Ownership& ownership = services_.objects.ownership;
-  // If one failed request ended a resync's wait, the next leader would take the records back.
-  const bool retries_cut = failed_after_segments_ && ownership.may_write() &&
-                           state.truncations > 0 && partition_->bounds().is_resyncing;
   partition_->tiers.report(
       epoch_,
       {.is_bucket_failing = ownership.may_write()
                                 ? failed_after_segments_ == services_.stats.copied_segments.load()
                                 : ownership.is_bucket_failing(),
-       .has_problem = !status_.error.empty() && !retries_cut,
-       .agrees_after = agrees_ ? std::optional(truncations_) : std::nullopt});
+       .has_problem = !status_.error.empty(),
+       .agrees_after = is_within_log_ ? std::optional(truncations_) : std::nullopt});
   status_.lag_bytes = state.uncopied_bytes;
   status_.lag_ms = 0;
   if (state.closed_at && due_end(state) > from) {

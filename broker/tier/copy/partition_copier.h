@@ -71,6 +71,7 @@ class PartitionCopier {
     std::shared_ptr<const Manifest> manifest;
     std::optional<base::Offset> reused_epoch_start;
     bool was_elected_uncleanly = false;
+    std::optional<std::uint64_t> truncations_in_resync;
   };
   PartitionCopier(const CopyServices& services, std::shared_ptr<Partition> partition,
                   base::LeaderEpoch epoch, bool is_restored, Handover earlier);
@@ -223,6 +224,9 @@ class PartitionCopier {
   bool agrees_ = false;  // with the log, as it was after `truncations_`
   bool has_agreed_ = false;
   std::uint64_t truncations_ = 0;
+  bool is_within_log_ = false;  // The manifest agrees, or only lacks records.
+  // That was last so in a resync, after this many truncations. Later ones have discarded records.
+  std::optional<std::uint64_t> truncations_in_resync_;
   base::Offset diverged_at_{0};
   // The bucket had seen the epoch in which this broker appended from here on, so the metadata was
   // rolled back.

@@ -30,6 +30,7 @@ PartitionCopier::Step PartitionCopier::serve_read_only(const TierState& state,
   if (const auto start = std::min(manifest_->start, state.local_start); start > state.start)
     services_.host.move_start(partition_, start);
   serve(manifest_);
+  is_within_log_ = true;
   agrees_ = pass_gap(state);
   if (!agrees_) report_gap(state);
   is_wanted_ = false;

@@ -322,6 +322,26 @@ TEST_F(DecideMirrors, EndsAResyncThatCannotFinish) {
   }
 }
 
+// Goal: the time limit counts only from when no leader can be waiting for the bucket.
+TEST_F(DecideMirrors, KeepsAResyncThatAwaitsTheBucket) {
+  proto::Record tiering;
+  tiering.mutable_config()->set_resource(proto::CONFIG_RESOURCE_TOPIC);
+  tiering.mutable_config()->set_name("t");
+  tiering.mutable_config()->set_key("remote.storage.enable");
+  tiering.mutable_config()->set_value("true");
+  apply({tiering});
+  begin_resync();
+  wait(kResyncTimeMax);
+  for (const auto problem : {Status::STORAGE, Status::UNAVAILABLE}) {
+    for (base::Duration waited{}; waited < kResyncTimeMax; waited += seconds(1)) {
+      ASSERT_EQ(mirror().state, State::kResyncing);
+      report_second([&](Status& status) { status.set_problem(problem); });
+      wait(seconds(1));
+    }
+  }
+  EXPECT_EQ(mirror().state, State::kMirroring);
+}
+
 // Goal: a takeover outlasts an outage of the source, but a resync on the same link does not.
 TEST_F(DecideMirrors, GivesATakeOverItsChance) {
   ask(Action::FAILOVER);

@@ -19,6 +19,16 @@ bool has_finished(const PartitionReport* report, const meta::Topic& topic) {
   return report != nullptr && report->status.finished_attempt() == topic.mirror->attempt;
 }
 
+// Until its manifest is cut, a new leader would take the truncated records back from the bucket.
+bool may_await_bucket(const meta::Topic& topic, const MirrorReports& known) {
+  if (!topic.is_tiered()) return false;
+  for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
+    const PartitionReport* report = known.current(topic, index);
+    if (report == nullptr || report->status.problem() == PartitionStatus::STORAGE) return true;
+  }
+  return false;
+}
+
 std::string why_unfinished(const PartitionReport* report, std::size_t index) {
   const std::string partition = "partition " + std::to_string(index);
   if (report == nullptr) return "No leader of " + partition + " has reported.";
@@ -166,6 +176,10 @@ void MirrorStates::advance_resync(const meta::Topic& topic) {
     can_progress = report == nullptr || !is_beyond_resync(report->status);
   }
   if (!unfinished) return return_to_mirroring(topic, std::nullopt);
+  if (may_await_bucket(topic, known)) {
+    reports_.change_topic(topic.id).attempt->since = now_;
+    return;
+  }
   // The metadata does not say who began a resync. On a reverse link, one that this controller did
   // not begin for a caller counts as a takeover.
   const meta::Link* link = image_.link(topic.mirror->link);
