@@ -63,7 +63,10 @@ void TxnCoordinators::on_change(const meta::ImagePtr& before, const meta::ImageP
   hanging_->start();
   const bool has_takeover = std::ranges::any_of(delta.topics, [](const auto& each) {
     const auto& topic = each.second;
-    return topic.before && topic.after && !topic.before->is_mirror() && topic.after->is_mirror();
+    if (!topic.before || !topic.after || !topic.after->mirror) return false;
+    // One change may have both the takeover and the next promotion.
+    return !topic.before->is_mirror() &&
+           (!topic.before->mirror || topic.before->mirror->attempt != topic.after->mirror->attempt);
   });
   if (!has_takeover) return;
   for (const auto& shard : *shards_->all()) {

@@ -27,6 +27,9 @@ using wire::ErrorCode;
 constexpr milliseconds kCommitTimeout{15'000};
 // Each partition keeps this many idle IDs. For fifty partitions, that is a few megabytes.
 constexpr std::size_t kIdleIdsKept = 200;
+// A transaction that began so long after the time of a takeover may still be older than it. The
+// clocks are those of two brokers, and a takeover needs time to reach the leaders.
+constexpr base::WallMs kTakeoverMarginMs = 300'000;
 
 meta::Loss lost_decisions(Partition& partition, const std::string& when) {
   return {
@@ -167,7 +170,7 @@ void TxnShard::begin(txn::Output& out) {
         self->take(std::move(written));
       });
   core()->finish_replay(executor_.now(), node_.clock.wall_ms(), out);
-  abort_in_reversed_topics(out);
+  abort_in_reversed_topics(/*includes_promoted=*/true, out);
   // A log from another cluster has producer IDs that this cluster must not hand out again.
   base::ProducerId largest(-1);
   const std::int64_t next = node_.image()->next_producer_id();
@@ -185,28 +188,33 @@ void TxnShard::committed(txn::AppendNumber number, txn::Output& out) {
 
 void TxnShard::step(txn::Output& out) {
   core()->step(executor_.now(), node_.clock.wall_ms(), out);
-  abort_in_reversed_topics(out);
+  abort_in_reversed_topics(/*includes_promoted=*/false, out);
 }
 
 void TxnShard::on_takeover() {
   executor_.post([self = self()] {
     if (self->state() != State::kServing) return;
     txn::Output out;
-    self->abort_in_reversed_topics(out);
+    self->abort_in_reversed_topics(/*includes_promoted=*/true, out);
     self->take(std::move(out));
   });
 }
 
 // A reversal discards or aborts the records of open transactions, so their offsets must never be
-// committed. A mirror that was a topic of this cluster has no time of creation.
-void TxnShard::abort_in_reversed_topics(txn::Output& out) {
+// committed. A coordinator that was away may find the topic promoted again. Mirror::created_ms is
+// the negated time of the takeover, or 0 if an earlier release has made that.
+void TxnShard::abort_in_reversed_topics(bool includes_promoted, txn::Output& out) {
   const auto image = node_.image();
-  if (image->links()->empty()) return;
-  const auto is_reversed = [&](const txn::TopicPartition& at) {
-    const meta::Topic* topic = image->topic(at.topic);
-    return topic != nullptr && topic->is_mirror() && topic->mirror->created_ms == 0;
+  if (!includes_promoted && image->links()->empty()) return;
+  const auto spans_reversal = [&](const txn::Transaction& open) {
+    return std::ranges::any_of(open.partitions, [&](const txn::TopicPartition& at) {
+      const meta::Topic* topic = image->topic(at.topic);
+      if (topic == nullptr || !topic->mirror || topic->mirror->created_ms > 0) return false;
+      return topic->is_mirror() ||
+             (includes_promoted && open.started_ms + topic->mirror->created_ms < kTakeoverMarginMs);
+    });
   };
-  core()->abort_those_in(is_reversed, node_.clock.wall_ms(), out);
+  core()->abort_if(spans_reversal, node_.clock.wall_ms(), out);
 }
 
 void TxnShard::carry_out(txn::Output& out) {

@@ -64,7 +64,7 @@ class TxnShard final : public Shard<TxnKind> {
   void end_checks(const std::string& id, const txn::Producer& producer,
                   const std::vector<CheckResult>& results);
   void ask_for_id();
-  void abort_in_reversed_topics(txn::Output& out);
+  void abort_in_reversed_topics(bool includes_promoted, txn::Output& out);
   txn::Config core_config() const;
 
   Reactor& reactor_;

@@ -45,8 +45,9 @@ TEST(End, AbortsOnlyUndecidedTransactionsInSelectedPartitions) {
   }
   ASSERT_EQ(bench.end("decided", owners["decided"], true).error, ErrorCode::kNone);
   Output out;
-  bench.shard->abort_those_in([](const TopicPartition& at) { return at.partition == 0; },
-                              bench.wall(), out);
+  bench.shard->abort_if(
+      [](const Transaction& each) { return each.partitions.begin()->partition == 0; }, bench.wall(),
+      out);
   bench.take(std::move(out));
   bench.write_markers();
   EXPECT_TRUE(bench.find("decided")->is(State::kCompleteCommit));

@@ -48,12 +48,11 @@ void TxnCoordinator::abort_timed_out(base::Instant now, base::WallMs wall_ms, Ou
   }
 }
 
-void TxnCoordinator::abort_those_in(const std::function<bool(const TopicPartition&)>& is_selected,
-                                    base::WallMs wall_ms, Output& out) {
+void TxnCoordinator::abort_if(const std::function<bool(const Transaction&)>& is_selected,
+                              base::WallMs wall_ms, Output& out) {
   std::vector<std::string> ids;
   for (const auto& [id, each] : transactions_) {
-    if (each.is(State::kOngoing) && std::ranges::any_of(each.partitions, is_selected))
-      ids.push_back(id);
+    if (each.is(State::kOngoing) && is_selected(each)) ids.push_back(id);
   }
   for (const std::string& id : ids) fence(*find(id), find(id)->epoch, wall_ms, out);
 }

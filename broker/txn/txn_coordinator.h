@@ -193,9 +193,9 @@ class TxnCoordinator {
   // the producer and returns true, unless it is ending a transaction or is no longer `asked`.
   bool on_unknown_epoch(const std::string& id, const Producer& asked, const TopicPartition& at,
                         base::ProducerEpoch epoch, base::WallMs wall_ms, Output& out);
-  // Aborts the undecided transactions that include a selected partition, as their timeout would.
-  void abort_those_in(const std::function<bool(const TopicPartition&)>& is_selected,
-                      base::WallMs wall_ms, Output& out);
+  // Aborts the undecided transactions that are selected, as their timeout would.
+  void abort_if(const std::function<bool(const Transaction&)>& is_selected, base::WallMs wall_ms,
+                Output& out);
   // The answer to wants_producer_id.
   void give_producer_id(std::variant<base::ProducerId, wire::ErrorCode> id, base::Instant now,
                         base::WallMs wall_ms, Output& out);

@@ -1,6 +1,7 @@
 """What each kind of producer gets from a mirror, with and without forwarding."""
 
 import contextlib
+import functools
 import struct
 from typing import Any
 
@@ -8,7 +9,8 @@ from confluent_kafka import KafkaError, KafkaException, Producer
 
 from harness import wire
 from harness.checks import Failed, check, equal
-from harness.link import TIMEOUT, Sites, batches, connect, end_offsets
+from harness.link import TIMEOUT, Sites, batches, connect, end_offsets, leaders
+from harness.process import start_together
 from harness.suite import Suite
 from harness.wait import until, until_equal
 from link.clients import QUICK, Transactor, Writer, check_exactly_once, check_in_order, read_all, refusal, write
@@ -96,19 +98,31 @@ def early_producers_go_on(sites: Sites) -> None:
     until_equal("the committed records", TIMEOUT, lambda: len(read_all(target.bootstrap, ["orders"])), 13)
 
 
-def reversal_aborts_open_transactions(sites: Sites) -> None:
-    east, west = (node.bootstrap for node in two_nodes(sites))
-    create_topic(sites, east, "invoices", 1)
+def reversal_aborts_open_transactions(sites: Sites, stops_coordinator: bool = False) -> None:
+    cluster = sites.new_cluster(settings={"transaction.state.log.num.partitions": "1",
+                                          "transaction.state.log.replication.factor": "1",
+                                          "transaction.state.log.min.isr": "1"})
+    standby = sites.new_moldau()
+    start_together([*cluster.members(), standby])
+    east, west = cluster.bootstrap, standby.bootstrap
+    create_topic(sites, east, "invoices", 1, replicas=3)
     job = Transactor("job", east, ["invoices"], "job")
     job.begin()
     link = mirror_all(sites, east, west)
     link.await_same_logs(east, ["invoices"])
     link.run("failover", "--yes")
     link.run("delete", "--yes")
+    away = [broker for broker in cluster.brokers
+            if stops_coordinator and broker.bootstrap in leaders(east, "__transaction_state")]
+    equal(len(away), int(stops_coordinator), "the number of brokers to stop")
+    for broker in away:
+        broker.stop()
     back = sites.link(east, "back")
     back.run("reverse", "--source", west, "--yes")
     await_caught_up(back)
     back.run("promote", "--yes")
+    back.run("delete", "--yes")
+    start_together(away)
     with contextlib.suppress(KafkaException):
         job.producer.commit_transaction(TIMEOUT)
         raise Failed("a transaction was committed without its records")
@@ -168,5 +182,7 @@ def run_producers(suite: Suite, sites: Sites) -> None:
                              "producers: those from before the link need no restart": early_producers_go_on,
                              "producers: a new topic of the source is not created twice": new_topics_are_not_split})
     run_tests(suite, sites, {"producers: a promotion causes no error": promote_under_load,
-                             "producers: a reversal aborts open transactions": reversal_aborts_open_transactions},
+                             "producers: a reversal aborts open transactions": reversal_aborts_open_transactions,
+                             "producers: a reversal aborts those of a coordinator that is away":
+                             functools.partial(reversal_aborts_open_transactions, stops_coordinator=True)},
               long=True)
