@@ -6,11 +6,13 @@
 
 #include "broker/tier/backup/leader_offsets.h"
 #include "broker/tier/backup/prefix_history.h"
+#include "broker/tier/core/backup_comparison.h"
 #include "broker/tier/core/backup_defaults.h"
 #include "broker/tier/core/connect_tables.h"
 #include "common/admin/groups.h"
 #include "common/admin/share_groups.h"
 #include "common/base/level.h"
+#include "common/base/return_if_error.h"
 #include "common/io/task_scope.h"
 #include "common/meta/apply.h"
 
@@ -73,6 +75,14 @@ Try<void> check_coordinators_are_stable(const meta::Image& before, const meta::I
   return {};
 }
 
+ProgressByPartition valid_progress(const proto::Backup& previous, const meta::Image& image) {
+  proto::Backup part;
+  *part.mutable_metadata()->mutable_topics() = previous.metadata().topics();
+  *part.mutable_progress() = previous.progress();
+  forget_resynced_copies(image, part);
+  return progress_by_partition(part);
+}
+
 void add_settings(const Node& node, const meta::Image& image, const meta::Bucket& bucket,
                   proto::Backup& backup) {
   for (const auto& [key, value] : topic_defaults(image, node.broker_id, node.config.given)) {
@@ -111,11 +121,9 @@ void BackupWriter::continue_from(const Rewind& restore) {
 
 io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) {
   if (!ownership_.may_write()) co_return try_later(ownership_.problem());
-  Try<void> good;
-  if (!has_listed_) good = co_await load_previous(bucket);
+  if (!has_listed_) CO_RETURN_IF_ERROR(co_await load_previous(bucket));
   // A broker that is cut off from the controllers would make old metadata the newest backup.
-  if (good) good = co_await calls_.confirm_backup_broker(bucket);
-  if (!good) co_return std::unexpected(good.error());
+  CO_RETURN_IF_ERROR(co_await calls_.confirm_backup_broker(bucket));
 
   const Node& node = calls_.node();
   const auto backup = std::make_shared<proto::Backup>();
@@ -128,8 +136,10 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
     outcome.completeness = added;
   const meta::ImagePtr image = node.image();
   const base::WallMs asked_ms = node.clock.wall_ms();
-  co_await add_progress(calls_.client(), image, progress_by_partition(*previous), backup.get());
+  co_await add_progress(calls_.client(), image, valid_progress(*previous, *image), backup.get());
   const base::WallMs time_ms = node.clock.wall_ms();
+  // A resync may have begun during the reads.
+  if (!image->links()->empty()) CO_RETURN_IF_ERROR(co_await calls_.confirm_backup_broker(bucket));
   add_settings(node, *image, bucket, *backup);
   meta::Bucket next = bucket;
   // After a return to snapshots, the bucket has higher marks than the metadata.
@@ -137,9 +147,10 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
     next.backup_mark = std::max(bucket.backup_mark, previous->mark()) + 1;
   backup->set_previous_valid_ms(previous->previous_valid_ms());
 
-  auto encode = [=, must_write = !is_previous_newest_,
+  auto encode = [=, latest = node.image(), must_write = !is_previous_newest_,
                  valid_ms = previous_valid_ms_]() -> Try<std::string> {
     backup->MergeFrom(backup_of(*image));
+    for (const auto& each : {image, latest}) forget_resynced_copies(*each, *backup);
     keep_earlier_groups(lacks_groups ? *previous : proto::Backup::default_instance(), *backup);
     if (const auto why = why_too_large(*backup)) return try_later(*why);
     const bool has_changed = backup->SerializeAsString() != previous->SerializeAsString();
@@ -157,9 +168,8 @@ io::Task<Try<BackupWriter::Outcome>> BackupWriter::back_up(meta::Bucket bucket) 
     proto::AlterBucketRequest request;
     request.set_as_backup_broker(true);
     if (backup->mark() != bucket.backup_mark) *request.mutable_next() = meta::record_of(next);
-    good = co_await calls_.alter(bucket, std::move(request));
-    if (good) good = co_await write(bucket.generation, time_ms, std::move(*bytes));
-    if (!good) co_return std::unexpected(good.error());
+    CO_RETURN_IF_ERROR(co_await calls_.alter(bucket, std::move(request)));
+    CO_RETURN_IF_ERROR(co_await write(bucket.generation, time_ms, std::move(*bytes)));
   }
   previous_ = backup;
   previous_valid_ms_ = asked_ms;

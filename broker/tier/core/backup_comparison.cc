@@ -6,7 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/mutant.h"
 #include "common/meta/apply.h"
+#include "common/meta/link.h"
 #include "common/meta/reportable_text.h"
 
 namespace broker::tier {
@@ -79,6 +81,24 @@ bool continues_generation(const proto::Backup& backup, std::int64_t generation) 
     if (each.generation() == generation) return true;
   }
   return false;
+}
+
+void forget_resynced_copies(const meta::Image& image, proto::Backup& backup) {
+  std::map<base::Uuid, std::int32_t> epochs;
+  for (const auto& saved : backup.metadata().topics())
+    epochs[meta::from_proto(saved.topic_id())] = saved.leader_epoch();
+  for (proto::BackupProgress& progress : *backup.mutable_progress()) {
+    const meta::Topic* topic = image.topic(meta::from_proto(progress.topic_id()));
+    if (topic == nullptr || !topic->mirror || MUTANT("tier-backup-ignores-resyncs")) continue;
+    // A resync counts as an unclean election of every partition.
+    const auto is_later = [epoch = epochs[topic->id]](const meta::Partition& partition) {
+      return partition.unclean_leader_epoch.value() > epoch;
+    };
+    if (topic->mirror->state == meta::MirrorState::kResyncing ||
+        std::ranges::any_of(topic->partitions, is_later)) {
+      for (auto& partition : *progress.mutable_partitions()) partition.clear_copied();
+    }
+  }
 }
 
 }  // namespace broker::tier

@@ -23,4 +23,8 @@ std::string describe_differences(const proto::BackupMetadata& saved,
 // generation, so that their offsets name the same records.
 bool continues_generation(const proto::Backup& backup, std::int64_t generation);
 
+// Removes the copied offsets of the topics that are being resynced in `image`, or have been since
+// the backup's metadata. Their manifests may be cut, which a restore would take for a gap.
+void forget_resynced_copies(const meta::Image& image, proto::Backup& backup);
+
 }  // namespace broker::tier

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/tier/core/test_backups.h"
+#include "common/meta/link.h"
 
 namespace broker::tier {
 namespace {
@@ -41,6 +42,31 @@ TEST(BackupComparison, ContinuesOnlyOwnGenerations) {
     EXPECT_EQ(continues_generation(backup, generation), generation % 2 == 0);
   backup.mutable_ancestors(0)->set_until_ms(5);
   EXPECT_FALSE(continues_generation(backup, 4));
+}
+
+// Goal: no copied offset outlives a resync, but a leader that is only silent keeps its own.
+TEST(BackupComparison, ForgetsWhatAResyncMayHaveCut) {
+  const auto keeps_copied = [](meta::MirrorState state, int resync_epoch) {
+    proto::Snapshot snapshot;
+    auto* topic = snapshot.add_records()->mutable_topic();
+    topic->set_name("topic1");
+    meta::to_proto(TestBackup::id(1), topic->mutable_topic_id());
+    auto* partition = snapshot.add_records()->mutable_partition();
+    *partition->mutable_topic_id() = topic->topic_id();
+    partition->add_replicas(1);
+    partition->set_leader_epoch(9);
+    partition->set_unclean_leader_epoch(resync_epoch);
+    *snapshot.add_records()->mutable_mirror() =
+        meta::record_of(TestBackup::id(1), {.link = "back", .state = state, .first_offsets = {0}});
+    proto::Backup saved = TestBackup().topic(1, {.copied = 40}).backup;
+    saved.mutable_metadata()->mutable_topics(0)->set_leader_epoch(7);
+    forget_resynced_copies(*meta::from_snapshot(snapshot).value(), saved);
+    return saved.progress(0).partitions(0).has_copied();
+  };
+  EXPECT_TRUE(keeps_copied(meta::MirrorState::kMirroring, 7));
+  EXPECT_FALSE(keeps_copied(meta::MirrorState::kResyncing, 7));
+  EXPECT_FALSE(keeps_copied(meta::MirrorState::kMirroring, 8));
+  EXPECT_FALSE(keeps_copied(meta::MirrorState::kPromoted, 8));
 }
 
 }  // namespace

@@ -1,10 +1,12 @@
 // The workload `tiered-failback`. The bucket watch fails the run if a segment from before the
 // divergence leaves the manifest.
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <string>
 
 #include "broker/partition/partition.h"
+#include "broker/tier/core/backup.h"
 #include "common/meta/link.h"
 #include "common/meta/tier/loss.h"
 #include "common/wire/msg/delete_records_request.h"
@@ -40,8 +42,12 @@ class TieredFailback : private TieredCluster {
     forget_from(topic_, common_end.value());
     if (random.chance(3, 4)) standby_.write(topic_);
 
-    create_link(*this, standby_, true);
-    disturb();
+    if (world.seed() % 8 == 5) {
+      reverse_during_outage();
+    } else {
+      create_link(*this, standby_, true);
+      disturb();
+    }
     await_resync();
     if (!await_same_end()) return;
     settle(topic_);
@@ -106,6 +112,35 @@ class TieredFailback : private TieredCluster {
     start_all();
     if (await_same_end()) await_remote(topic_);
     return start;
+  }
+
+  // The outage begins with the truncation, and outlasts the lease of the prefix and the leader.
+  void reverse_during_outage() {
+    const base::Offset end = end_at(*this);
+    const bool spares_backups = world.seed() % 16 == 13;
+    bucket.choose_fault = [=, this, is_down = false](const SimBucket::Request& request) mutable {
+      is_down = is_down || (leader_of(topic_) != nullptr && end_at(*this) < end);
+      const bool is_refused = is_down && (!spares_backups || request.key.contains("/manifests/"));
+      return is_refused ? SimBucket::Fault::kRefused : SimBucket::Fault::kNone;
+    };
+    create_link(*this, standby_, true);
+    world.run_for(std::chrono::seconds(40));
+    if (BrokerMachine* leader = leader_of(topic_)) stop(*leader, false);
+    world.run_for(std::chrono::seconds(15));
+    expect(watch.image().topic(topic_)->mirror->state == meta::MirrorState::kResyncing,
+           "the resync has ended while the bucket has the discarded records");
+    expect(!spares_backups || copied_in_newest_backup() < end.value(),
+           "a restore would take the discarded records for a gap");
+    bucket.choose_fault = nullptr;
+    start_all();
+  }
+
+  std::int64_t copied_in_newest_backup() const {
+    for (const auto& [key, object] : bucket.objects) {
+      if (key.ends_with(".backup"))
+        return broker::tier::decode_backup(object.bytes).value().progress(0).partitions(0).copied();
+    }
+    return INT64_MAX;
   }
 
   // The leader dies, or the bucket fails, around the time of the truncation.
