@@ -7,6 +7,8 @@
 
 #include "common/admin/tiers.h"
 #include "common/meta/apply.h"
+#include "common/wire/msg/fetch_request.h"
+#include "common/wire/msg/fetch_response.h"
 #include "common/wire/msg/list_offsets_request.h"
 #include "common/wire/msg/list_offsets_response.h"
 #include "common/wire/msg/offset_for_leader_epoch_request.h"
@@ -15,14 +17,18 @@
 namespace broker::tier {
 namespace {
 
+// One marker is enough. It may be in the bucket already.
+constexpr std::int32_t kMarkerFetchBytes = 1024;
+constexpr std::int32_t kMarkerFetchWaitMs = 500;
+
 enum class ListedOffset : std::uint8_t { kStart, kStable, kHighWatermark };
 enum class AskedEpoch : std::uint8_t { kCurrent, kBeforeRestore };
 
 // `add` gets a leader's request, a topic, an index and that partition.
 template <class Request>
 std::vector<admin::Message> messages_to_leaders(const meta::Image& image,
-                                                const BackupPartitions& partitions,
-                                                const auto& add) {
+                                                const BackupPartitions& partitions, const auto& add,
+                                                client::Versions versions = {}) {
   std::map<std::int32_t, Request> requests;
   for (const auto& [id, index] : partitions) {
     const meta::Topic& topic = *image.topic(id);
@@ -33,7 +39,8 @@ std::vector<admin::Message> messages_to_leaders(const meta::Image& image,
   std::vector<admin::Message> messages;
   for (auto& [leader, request] : requests) {
     request.replica_id = -1;
-    messages.push_back(admin::message(admin::Target::broker_id(leader), std::move(request)));
+    messages.push_back(
+        admin::message(admin::Target::broker_id(leader), std::move(request), versions));
   }
   return messages;
 }
@@ -109,6 +116,55 @@ io::Task<LeaderOffsets> ask_epoch_ends(client::Client& client, meta::ImagePtr im
   co_return ends;
 }
 
+// Returns -1 if the response does not show all transactions that were open at `end`.
+std::int64_t first_open_offset(const wire::FetchResponse::PartitionData& data, std::int64_t end) {
+  if (data.error_code != wire::ErrorCode::kNone) return -1;
+  std::int64_t first = std::min(end, data.last_stable_offset);
+  // Until their markers are committed, they hold back the last stable offset.
+  if (data.high_watermark <= end) return first;
+  if (data.records.size() == 0 || !data.aborted_transactions) return -1;
+  for (const auto& each : *data.aborted_transactions) first = std::min(first, each.first_offset);
+  return first;
+}
+
+// Fetches the abort markers behind the restored ends, as a consumer with read_committed does.
+io::Task<LeaderOffsets> ask_first_open(client::Client& client, meta::ImagePtr image,
+                                       BackupPartitions partitions, LeaderOffsets ends) {
+  const auto add = [&ends](wire::FetchRequest& request, const meta::Topic& topic,
+                           std::int32_t index, const meta::Partition& partition) {
+    request.isolation_level = 1;
+    request.min_bytes = 1;
+    request.max_wait_ms = kMarkerFetchWaitMs;
+    if (request.topics.empty() || request.topics.back().topic != topic.name)
+      request.topics.emplace_back().topic = topic.name;
+    request.topics.back().partitions.push_back(
+        {.partition = index,
+         .current_leader_epoch = partition.leader_epoch.value(),
+         .fetch_offset = ends[{topic.id, index}],
+         .partition_max_bytes = kMarkerFetchBytes});
+  };
+  // Later versions name topics only by their IDs.
+  const auto arrivals = co_await admin::send_all(
+      client, messages_to_leaders<wire::FetchRequest>(*image, partitions, add, {.max = 12}),
+      admin::end_of(client, admin::kBrokerTimeout));
+  LeaderOffsets firsts;
+  for (const admin::Arrival& arrival : arrivals) {
+    if (!arrival) continue;
+    const auto reply = (*arrival)->take<wire::FetchResponse>();
+    if (!reply) continue;
+    for (const auto& topic : reply->body.responses) {
+      const meta::Topic* known = image->topic(topic.topic);
+      if (known == nullptr) continue;
+      for (const auto& each : topic.partitions) {
+        take_leader_offset(*image, topic.topic, each.partition_index,
+                           first_open_offset(each, ends[{known->id, each.partition_index}]),
+                           firsts);
+      }
+    }
+  }
+  co_return firsts;
+}
+
 // Only these are asked the next question, so a dead broker causes one delay.
 BackupPartitions answered(const LeaderOffsets& offsets) {
   BackupPartitions partitions;
@@ -158,9 +214,7 @@ io::Task<void> add_progress(client::Client& client, meta::ImagePtr image,
     if (told != nullptr && told->copied_offset) {
       progress.set_copied(*told->copied_offset);
     } else if (topic.is_tiered() && previous[where].has_copied()) {
-      // A log that a resync has emptied tells no copied offset either.
-      const std::int64_t copied = previous[where].copied();
-      progress.set_copied(progress.has_end() ? std::min(copied, progress.end()) : copied);
+      progress.set_copied(previous[where].copied());
     } else if (told != nullptr && told->remote_segments == 0) {
       progress.set_copied(progress.start());
     }
@@ -173,9 +227,23 @@ io::Task<RestoredRanges> read_restored_ranges(client::Client& client, meta::Imag
   // The log's end would also count the markers with which the leader has aborted transactions.
   const auto ends =
       co_await ask_epoch_ends(client, image, answered(starts), AskedEpoch::kBeforeRestore);
+  const auto log_ends =
+      co_await ask_epoch_ends(client, image, answered(ends), AskedEpoch::kCurrent);
+  BackupPartitions with_markers;
+  for (const auto& [where, log_end] : log_ends) {
+    if (starts[where] < ends.at(where) && ends.at(where) < log_end) with_markers.insert(where);
+  }
+  const auto firsts = co_await ask_first_open(client, image, with_markers, ends);
   RestoredRanges ranges;
-  for (const auto& [where, end] : ends)
-    ranges[where] = {.start = starts[where], .end = std::max(starts[where], end)};
+  for (const BackupPartition& where : answered(log_ends)) {
+    RestoredRange range{.start = starts[where], .end = std::max(starts[where], ends.at(where))};
+    if (with_markers.contains(where)) {
+      const auto first = firsts.find(where);
+      if (first == firsts.end()) continue;
+      if (first->second < range.end) range.aborted_from = std::max(range.start, first->second);
+    }
+    ranges[where] = range;
+  }
   co_return ranges;
 }
 

@@ -48,6 +48,18 @@ class LostMarkers : public broker::test::Copying {
   }
 };
 
+// Goal: a partition that opens after the report of a restore names what it aborts.
+TEST_F(LostMarkers, AreReportedByAPartitionThatARestoreHasHeld) {
+  shrink_isr(3);
+  commit(1);
+  begin(1);
+  end(1, true);
+  copy_first(0);
+  losses.push_back({.topic = "t", .end = base::Offset(2)});
+  run(restore(10, 0));
+  EXPECT_EQ(open_losses(), "aborted: t-0, offsets 1 to 1");
+}
+
 // Goal: each transaction ends as it did. Method: a third one keeps the markers of the first two
 // from being copied, and then they are dropped.
 TEST_F(LostMarkers, ReturnAtTheEndOfTheGap) {

@@ -174,6 +174,14 @@ io::Task<CopyResult<>> PartitionCopier::rewind_log() {
 io::Task<CopyResult<>> PartitionCopier::continue_behind(std::shared_ptr<const Manifest> manifest) {
   const auto producers = co_await objects_.producers_at(manifest, manifest->end);
   if (!producers) co_return std::unexpected(producers.error());
+  // A restore reports the transactions that it aborts, but does not wait for a partition with a
+  // gap.
+  const base::Offset open_from =
+      std::max(manifest->start, (*producers)->first_unstable_offset().value_or(manifest->end));
+  if (is_restored_ && manifest->name.generation < generation_ && open_from < manifest->end &&
+      losses_.has_gap_above(base::Offset(0), /*counts_given_up=*/true) &&
+      !losses_.record_abort({open_from, manifest->end}))
+    co_return copy_error("The controllers have yet to record that a transaction is aborted.");
   LogBase from{.start = manifest->start,
                .local_start = manifest->end,
                .epochs = epochs_below(manifest->epochs, manifest->end),

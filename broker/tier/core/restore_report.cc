@@ -75,6 +75,8 @@ class RestoreReporter {
     records_.insert(records_.end(), expected_records_.begin(), expected_records_.end());
     add_applications();
     take(std::move(records_), kReportedLossesMax, LossKind::kNotRestored, "losses of records");
+    take(std::move(aborted_), kReportedLossesMax, LossKind::kNotRestored,
+         "partitions with aborted transactions");
     take(std::move(applications_), kReportedLossesMax, LossKind::kApplication, "applications");
     take(inherited(), kInheritedLossesMax, LossKind::kNotRestored, "losses of the old cluster");
     return std::move(report_);
@@ -123,6 +125,18 @@ class RestoreReporter {
     (missing.copied > 0 ? records_ : expected_records_).push_back(std::move(loss));
   }
 
+  void add_aborted(meta::Loss loss, const RestoredRange& range) {
+    if (!range.aborted_from || MUTANT("tier-restore-hides-aborts")) return;
+    loss.kind = LossKind::kAborted;
+    loss.start = base::Offset(*range.aborted_from);
+    loss.end = base::Offset(range.end);
+    loss.message =
+        "Transactions among these records were open at the restored end, so they are aborted, "
+        "although they may have been committed. Read them with read_uncommitted, and produce the "
+        "committed ones again.";
+    aborted_.push_back(std::move(loss));
+  }
+
   void add_tiered(meta::Loss whole, std::int32_t partition_count) {
     const bool is_summed = rewind_.ranges().size() > kReportedPartitionsMax;
     MissingOffsets sum;
@@ -135,6 +149,7 @@ class RestoreReporter {
       for (MissingOffsets* each : {&missing, &sum}) each->add(progress_[where], range.end);
       meta::Loss loss = whole;
       loss.partition = index;
+      add_aborted(loss, range);
       loss.start = base::Offset(range.end);
       whole.start = std::min(whole.start, loss.start);
       loss.message = range.is_held ? "The partition is unavailable for now. Records from "
@@ -268,6 +283,7 @@ class RestoreReporter {
   std::map<base::Uuid, std::string_view> names_;
   std::vector<meta::Loss> records_;
   std::vector<meta::Loss> expected_records_;  // Every restore has such losses.
+  std::vector<meta::Loss> aborted_;
   std::vector<meta::Loss> applications_;
   RestoreReport report_;
 };

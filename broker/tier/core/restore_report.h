@@ -14,8 +14,8 @@ namespace broker::tier {
 
 // With more tiered partitions, each topic has one loss for all of its partitions.
 inline constexpr std::size_t kReportedPartitionsMax = 100;
-// The report has at most this many losses of records, and as many of applications. The others are
-// counted and logged.
+// The report has at most this many losses of records, of transactions and of applications each. The
+// others are counted and logged.
 inline constexpr std::size_t kReportedLossesMax = 300;
 // The same holds for the losses of the old cluster.
 inline constexpr std::size_t kInheritedLossesMax = 1000;

@@ -37,6 +37,20 @@ TEST(RestoreReport, NamesCountedAndUncountedRecords) {
   EXPECT_TRUE(reported_about(report, "topic topic3").contains("There were 7 "));
 }
 
+// Goal: aborted records are named with their partition, also when the ends are summed up.
+TEST(RestoreReport, NamesAbortedTransactions) {
+  TestBackup saved;
+  RestoredRanges ranges;
+  for (std::uint64_t topic = 1; topic <= kReportedLossesMax + 1; ++topic) {
+    saved.topic(topic, {});
+    ranges[TestBackup::partition(topic)] = {.end = 40};
+  }
+  ranges[TestBackup::partition(7)].aborted_from = 33;
+  const auto report = report_of(saved, ranges);
+  EXPECT_TRUE(reported_about(report, "topic7-0, offsets 33 to 39").contains("aborted"));
+  EXPECT_EQ(std::ranges::count(report.losses, meta::LossKind::kAborted, &meta::Loss::kind), 1);
+}
+
 // Goal: only the applications that need something are named.
 TEST(RestoreReport, NamesApplications) {
   TestBackup saved = TestBackup()

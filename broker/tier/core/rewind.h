@@ -22,6 +22,8 @@ struct RestoredRange {
   std::int64_t start = 0;
   std::int64_t end = 0;
   bool is_held = false;  // A gap keeps the partition unavailable, and it never opens below `end`.
+  // The first transaction that was open at `end`, and is therefore aborted, begins here.
+  std::optional<std::int64_t> aborted_from;
 };
 using RestoredRanges = std::map<BackupPartition, RestoredRange>;
 

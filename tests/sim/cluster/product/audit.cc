@@ -41,8 +41,6 @@ void acknowledge_losses(Deployment& run, Region& region) {
     for (Write* write : run.ledger.name_lost(partition, loss->start.value(), loss->end.value())) {
       if (loss->kind == meta::LossKind::kDropped) write->is_named_skipped = true;
     }
-    if (loss->kind == meta::LossKind::kNotRestored)
-      run.ledger.name_cut(partition, loss->start.value());
   }
   if (request.ids().empty()) return;
   region.call<proto::AlterLossesReply>(std::string(proto::methods::kAcknowledgeLosses.name),

@@ -293,7 +293,7 @@ void restore_primary(Deployment& run) {
     }
   }
   using enum meta::LossKind;
-  run.expected_losses.insert({kNotRestored, kApplication});
+  run.expected_losses.insert({kNotRestored, kAborted, kApplication});
   // A heartbeat of the lost cluster may arrive late, which only force overrules.
   config::GivenValues settings{{"moldau.s3.restore", {"latest"}},
                                {"moldau.s3.restore.force", {"true"}},
