@@ -73,8 +73,7 @@ bool may_be_on_abandoned_branch(const ReplicaState& state, base::Offset log_star
     return true;
   }
   // A former leader of a mirror may have skipped to an offset that its successor never heard of.
-  const bool may_have_skipped =
-      (role.is_mirror || role.promoted_epoch) && !MUTANT("follower-keeps-a-skipped-start");
+  const bool may_have_skipped = role.is_mirror || role.promoted_epoch;
   if (role.protected_from <= base::LeaderEpoch(0) && !may_have_skipped) return false;
   const bool shares_nothing =
       follower.last_epoch ? follower.end == log_start && follower.last_epoch < role.protected_from
