@@ -270,6 +270,7 @@ void LogWatch::update_view(Replica& replica, bool is_mirror) {
       on_promoted(replica);
     } else if (!is_mirror && view.promoted_at >= 0 && epoch > view.leader_epoch) {
       // The leaders after a failover may differ in the copied records that were not committed.
+      note_never_mirrored(replica, view.promoted_at);
       view.promoted_at = promotion_offset(view, replica.last, now);
     }
     if (!is_mirror && epoch > view.leader_epoch) lineage.tree.on_elected(epoch, replica.last);
@@ -301,15 +302,7 @@ void LogWatch::on_promoted(Replica& replica) {
     wrong(replica, "is writable in epoch " + std::to_string(epoch) +
                        ", which is not above those of the mirror and of the source");
   }
-  if (replica.is_compacted && !replica.is_promoted_cleanly) {
-    std::map<std::string, std::int64_t> newest;
-    for (const KnownRecord& each : committed_records(replica.source->last))
-      newest[each.key] = each.offset;
-    for (KnownRecord& each : committed_records(copied)) {
-      if (newest[each.key] > each.offset && !view.stored_offsets.contains(each.offset))
-        view.lineage->never_mirrored.push_back(std::move(each));
-    }
-  }
+  note_never_mirrored(replica, 0);
   const bool is_empty_like_source =
       view.promoted_at == replica.source->start && view.promoted_at == replica.source->end;
   if (!replica.is_promoted_cleanly || is_empty_like_source) return;
@@ -317,6 +310,19 @@ void LogWatch::on_promoted(Replica& replica) {
     wrong(replica, "was promoted without " + name_of(view.promised));
   } else if (copied != nullptr && !leads_to(copied, replica.source->last)) {
     wrong(replica, "was promoted with " + name_of(copied) + ", which the source has lost");
+  }
+}
+
+void LogWatch::note_never_mirrored(Replica& replica, std::int64_t from) {
+  if (!replica.is_compacted || replica.is_promoted_cleanly || replica.source == nullptr) return;
+  const LeadersView& view = *replica.view;
+  std::map<std::string, std::int64_t> newest;
+  for (const KnownRecord& each : committed_records(replica.source->last))
+    newest[each.key] = each.offset;
+  for (KnownRecord& each : committed_records(last_copied(view, replica.last))) {
+    if (each.offset >= from && newest[each.key] > each.offset &&
+        !view.stored_offsets.contains(each.offset))
+      view.lineage->never_mirrored.push_back(std::move(each));
   }
 }
 

@@ -113,6 +113,7 @@ class LogWatch {
                    const broker::Partition::Bounds& now);
   void update_view(Replica& replica, bool is_mirror);
   void on_promoted(Replica& replica);
+  static void note_never_mirrored(Replica& replica, std::int64_t from);
   void note_gaps(PartitionLineage& lineage);
   void wrong(const Replica& replica, const std::string& why);
 
