@@ -39,6 +39,10 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
   const PartitionRole before = std::exchange(role_, std::move(role));
   const bool is_new_epoch = leader_epoch() > before.set.leader_epoch;
   Transition transition{.follows_unclean_election = before.protected_from != role_.protected_from};
+  if (transition.follows_unclean_election && standing_ == Standing::kCurrent && log.is_tiered &&
+      log.is_empty && follows_known_loss(role_, log)) {
+    standing_ = Standing::kUnknown;
+  }
   Leadership* led = leadership();
   const bool is_leader = role_.leader == self_ || (led && MUTANT("node-leads-on-when-replaced"));
   if (led && is_leader && !is_new_epoch) {
@@ -70,8 +74,10 @@ ReplicaState::Transition ReplicaState::enter(PartitionRole role, const LogFacts&
     lead(log, now);
     transition.changes_leadership = true;
   } else if (is_new_epoch || !as<AwaitingManifest>()) {
-    const bool is_behind =
-        standing_ == Standing::kBehind || (log.is_empty && follows_known_loss(role_, log));
+    // An idle log is empty once it is uploaded, even if a leader has served it since the loss.
+    const bool was_served = standing_ == Standing::kCurrent && log.end > base::Offset(0);
+    const bool is_behind = standing_ == Standing::kBehind ||
+                           (log.is_empty && !was_served && follows_known_loss(role_, log));
     state_.emplace<AwaitingManifest>(
         AwaitingManifest{.until = is_behind ? std::nullopt : std::optional(now + kManifestWait)});
   }

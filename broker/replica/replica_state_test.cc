@@ -146,6 +146,21 @@ TEST(ReplicaState, SkippingRemoteRecordsEndsTheWaitOnlyOnSuccess) {
   EXPECT_EQ(state.foreign_before(), std::nullopt) << "it may have copied running transactions";
 }
 
+// Goal: an empty log waits for the bucket without a limit only until a leader has served it.
+TEST(ReplicaState, AnUploadedLogLeadsDuringAnOutage) {
+  StatedReplica replica;
+  bring_into('L', replica);
+  replica.log.is_empty = true;
+  replica.role.protected_from = LeaderEpoch(6);
+  replica.elect(-1, 6);
+  replica.elect(1, 7);
+  EXPECT_FALSE(replica.state.as<ReplicaState::AwaitingManifest>()->until);
+  replica.elect(2, 8);
+  replica.state.on_agreed();
+  replica.elect(1, 9);
+  EXPECT_TRUE(replica.state.as<ReplicaState::AwaitingManifest>()->until);
+}
+
 // Goal: a leader does not truncate while the controller may still accept a change of its ISR.
 TEST(ReplicaState, NoTruncationDuringAnIsrChange) {
   StatedReplica replica;
