@@ -122,10 +122,10 @@ Json link_status() {
                                    {"partition", integer("The number of the partition.")},
                                    {"problem", text("The kind of problem, such as Truncated.")},
                                    {"message", text("What happened, and what to do.")}});
-  const Json skipped =
-      object("", {{"kind", text("One of topic, promoted-topic, config, group and acl.")},
-                  {"name", text("Its name.")},
-                  {"reason", text("Why it is not copied.")}});
+  const Json skipped = object(
+      "", {{"kind", text("One of topic, promoted-topic, config, group, group-config and acl.")},
+           {"name", text("Its name.")},
+           {"reason", text("Why it is not copied.")}});
   const Json request =
       object("The latest request.",
              {{"action", text("Its action.")},

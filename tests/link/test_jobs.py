@@ -190,14 +190,18 @@ def grow_a_queue(sites: Sites) -> None:
     """The group here gives an added partition the start 0, and the source's position replaces that."""
     a, b = (node.bootstrap for node in start_sites(sites, False))
     seek_workers(sites, a, 8)
-    sites.commands(a).run("config", "set", "group", "workers", "share.isolation.level=read_committed")
+    sites.commands(a).run("config", "set", "group", "workers", "share.isolation.level=read_committed",
+                          "errors.deadletterqueue.topic.name=dlq.orders", "share.delivery.count.limit=3")
+    sites.commands(b).run("config", "set", "group", "workers", "share.delivery.count.limit=4")
     link = mirror_all(sites, a, b)
     await_caught_up(link)
     sites.commands(a).run("topic", "alter", "orders", "-p", "2")
     sites.commands(a).run("produce", "orders", "-p", "1", lines="a\nb\nc\n")
     await_caught_up(link)
     equal(work(sites, a, 2), ["1:0", "1:1"], "the jobs at the source")
-    link.run("promote", "--yes")
+    for command in ["verify"], ["promote", "--yes"]:
+        check("workers/share.delivery.count.limit" in link.run(*command), f"{command} does not name the config")
+    check("dlq.orders" in sites.commands(b).run("config", "get", "group", "workers"), "the dead letters are not copied")
     equal(work(sites, b, 1), ["1:2"], "the next job")
     aborted = Transactor("aborted", b, ["orders"], "other")
     aborted.begin()
@@ -212,7 +216,7 @@ def run_jobs(suite: Suite, sites: Sites) -> None:
                              "jobs: deleted inputs without results are a loss": fail_over_behind_retention,
                              "jobs: retention passes an offset that a reversal has rewound": expire_a_rewound_offset,
                              "jobs: aborted records at the source hold nothing back": abort_after_a_promotion,
-                             "jobs: a queue grows, and keeps its isolation level": grow_a_queue}, long=True)
+                             "jobs: a queue grows, and keeps its configs": grow_a_queue}, long=True)
     for name, from_kafka in ("Moldau", False), ("Apache Kafka", True):
         run_tests(suite, sites, {f"jobs: a queue moves from {name}": functools.partial(move_a_queue, from_kafka)},
                   long=from_kafka)

@@ -39,7 +39,7 @@ using SourceMirrors = std::map<std::string, SourceMirror, std::less<>>;
 
 // Something that matches the link's patterns and is not copied.
 struct SkippedItem {
-  std::string kind;  // It is "topic", "promoted-topic", "config", "group" or "acl".
+  std::string kind;  // It is "topic", "promoted-topic", "config", "group", "group-config" or "acl".
   std::string name;
   std::string reason;  // It is a sentence.
   friend bool operator==(const SkippedItem&, const SkippedItem&) = default;

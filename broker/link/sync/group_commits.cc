@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/group/offsets/conditional_commit.h"
+#include "broker/link/core/share_configs.h"
 #include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/share_offsets.h"
 #include "common/admin/requests.h"
@@ -80,17 +81,27 @@ bool GroupSync::Group::lacks_first_offset() const {
                              [&](const auto& each) { return !here->committed.contains(each); });
 }
 
-// With this cluster's default, the workers would get the jobs of aborted transactions.
-io::Task<void> GroupSync::copy_isolation(Pass& pass, Group& group) {
+// With this cluster's defaults, workers would get aborted jobs, and rejected ones would be lost.
+io::Task<void> GroupSync::copy_configs(Pass& pass, Group& group) {
   const std::string& name = group.status.name;
+  if (!group.here || group.status.has_moved) co_return;
+  const auto theirs = co_await read_share_configs(host_.source(), name);
   const meta::ImagePtr image = host_.image_for(pass.link);
-  if (image == nullptr || !group.here || image->group_configs(name).contains(kShareIsolationKey))
-    co_return;
-  const auto copied = co_await copy_share_isolation(host_.source(), host_.local(), name);
-  if (copied) co_return;
-  if (copied.error().retriable) group.mark_all_behind();
-  pass.skip(name, "Its share.isolation.level cannot be copied, so set it here: " +
-                      copied.error().what + ".");
+  if (image == nullptr) co_return;
+  const auto on_error = [&](const std::string& key, const client::Error& error) {
+    if (error.retriable) group.mark_all_behind();
+    pass.skip(name + "/" + key, "It cannot be copied, so set it here: " + error.what + ".",
+              "group-config");
+  };
+  if (!theirs) co_return on_error("*", theirs.error());
+  const auto plan = plan_share_configs(pass.link, *image, *theirs, image->group_configs(name));
+  for (const meta::Configs& change : plan.changes) {
+    const auto done = co_await set_share_configs(host_.local(), name, change);
+    if (!done) on_error(change.begin()->first, done.error());
+  }
+  for (const std::string& key : plan.differing_keys)
+    pass.skip(name + "/" + key, "Only the source has the value " + theirs->at(key) + ".",
+              "group-config");
 }
 
 // This has no condition. If a worker without membership comes in between, it repeats some records.
@@ -117,7 +128,7 @@ io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
   std::vector<io::Task<void>> tasks;
   for (Group& group : groups) {
     if (group.status.is_share) {
-      if (!group.source.is_empty()) tasks.push_back(copy_isolation(pass, group));
+      if (!group.source.is_empty()) tasks.push_back(copy_configs(pass, group));
       for (const bool are_own : {true, false})
         tasks.push_back(commit_share_starts(pass, group, are_own));
       continue;

@@ -114,8 +114,8 @@ struct GroupSync::Pass {
   bool lacks_first_offsets = false;
   client::FirstError errors;
 
-  void skip(const std::string& group, std::string reason) {
-    if (skipped.size() <= kReportedSkipsMax) skipped.push_back({"group", group, std::move(reason)});
+  void skip(const std::string& name, std::string reason, const char* kind = "group") {
+    if (skipped.size() <= kReportedSkipsMax) skipped.push_back({kind, name, std::move(reason)});
   }
   void on_source_error(client::Error error) {
     is_complete = false;

@@ -132,7 +132,7 @@ class GroupSync {
                           OffsetHistory& otherwise);
   io::Task<void> commit(Pass& pass, std::vector<Group>& groups);
   io::Task<void> commit_share_starts(Pass& pass, Group& group, bool are_own);
-  io::Task<void> copy_isolation(Pass& pass, Group& group);
+  io::Task<void> copy_configs(Pass& pass, Group& group);
   io::Task<void> count_members(Pass& pass);
   void finish(Pass& pass);
 

@@ -1,8 +1,8 @@
 #include "broker/link/sync/share_offsets.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "broker/link/core/share_configs.h"
 #include "common/admin/requests.h"
 #include "common/base/return_if_error.h"
 #include "common/config/def.h"
@@ -37,35 +37,41 @@ io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t
   co_return client::Try<void>();
 }
 
-io::Task<client::Try<void>> copy_share_isolation(client::Client& source, client::Client& local,
-                                                 std::string group) {
+io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group) {
+  constexpr std::int8_t kDynamicGroupConfig = 8;
   constexpr std::int8_t kGroup = std::to_underlying(config::Resource::kGroup);
   const std::string subject = "configs of group " + group;
   wire::DescribeConfigsRequest question;
   question.resources.push_back(
-      {.resource_type = kGroup,
-       .resource_name = group,
-       .configuration_keys = std::vector<std::string>{kShareIsolationKey}});
+      {.resource_type = kGroup, .resource_name = group, .configuration_keys = std::nullopt});
   const auto theirs = admin::decode<wire::DescribeConfigsResponse>(co_await admin::send(
       source, admin::message(client::Target::any(), std::move(question)), source.deadline()));
   if (!theirs) co_return std::unexpected(theirs.error());
   if (theirs->results.empty()) co_return std::unexpected(admin::missing_from_response(subject));
   CO_RETURN_IF_ERROR(admin::accepted(subject, theirs->results.front().error_code));
-  const auto reads_committed = [](const auto& each) {
-    return each.name == kShareIsolationKey && each.value == "read_committed";
-  };
-  if (std::ranges::none_of(theirs->results.front().configs, reads_committed))
-    co_return client::Try<void>();
+  meta::Configs configs;
+  for (const auto& each : theirs->results.front().configs) {
+    const bool reads_committed = each.name == kShareIsolationKey && each.value == "read_committed";
+    if (each.value && (each.config_source == kDynamicGroupConfig || reads_committed))
+      configs.emplace(each.name, *each.value);
+  }
+  co_return configs;
+}
+
+io::Task<client::Try<void>> set_share_configs(client::Client& local, std::string group,
+                                              meta::Configs configs) {
+  const std::string subject = "configs of group " + group;
   wire::IncrementalAlterConfigsRequest change;
   change.resources.push_back(
-      {.resource_type = kGroup,
-       .resource_name = group,
-       .configs = {{.name = kShareIsolationKey, .value = "read_committed"}}});
+      {.resource_type = std::to_underlying(config::Resource::kGroup), .resource_name = group});
+  for (const auto& [key, value] : configs)
+    change.resources.back().configs.push_back({.name = key, .value = value});
   const auto done = admin::decode<wire::IncrementalAlterConfigsResponse>(co_await admin::send(
       local, admin::message(client::Target::any(), std::move(change)), local.deadline()));
   if (!done) co_return std::unexpected(done.error());
   if (done->responses.empty()) co_return std::unexpected(admin::missing_from_response(subject));
-  co_return admin::accepted(subject, done->responses.front().error_code);
+  co_return admin::accepted(subject, done->responses.front().error_code,
+                            done->responses.front().error_message);
 }
 
 void add_missing_share_starts(const meta::Link& link, const meta::Image& image,

@@ -1,5 +1,5 @@
-// What differs for share groups when a link follows them. Only their start offsets are copied, so
-// records that were finished above those are delivered again.
+// What differs for share groups when a link follows them. Of their state, only the start offsets
+// are copied, so records that were finished above those are delivered again.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +15,11 @@ io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t
                                              std::string group, client::Positions starts,
                                              bool is_marked = true);
 
-inline constexpr const char* kShareIsolationKey = "share.isolation.level";
-// Sets that config here if it is read_committed at the source. The clients outlive the task.
-io::Task<client::Try<void>> copy_share_isolation(client::Client& source, client::Client& local,
-                                                 std::string group);
+// Returns the configs that are set for the group, and an isolation level of read_committed even if
+// that is the default. The clients outlive these tasks.
+io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group);
+io::Task<client::Try<void>> set_share_configs(client::Client& local, std::string group,
+                                              meta::Configs configs);
 
 // Gives a start to each copied partition of the group's topics that has none at the source, because
 // share.auto.offset.reset could skip its records. That is 0, or the start that it has here: Apache

@@ -72,6 +72,7 @@ class MirrorStep {
   std::optional<std::string> failure_;       // It says why the command gave up.
   std::vector<std::string> skipped_groups_;  // The command has warned of these.
   std::vector<std::string> skipped_;         // The last warning has named these topics.
+  std::vector<std::string> skipped_configs_;
   std::vector<std::string> active_groups_;
   std::set<std::string> promoted_before_;
   std::map<std::string, std::int32_t> promoted_epochs_;  // This run has promoted these topics.
@@ -248,7 +249,8 @@ void MirrorStep::warn_of_skipped() {
                                 quoted_names(names), calls_.command("status")));
   };
   warn("topics", skipped_topics(link_, patterns_), skipped_);
-  warn("offsets of the groups", skipped_groups(link_), skipped_groups_);
+  warn("offsets of the groups", skipped_names(link_, "group"), skipped_groups_);
+  warn("group configs", skipped_names(link_, "group-config"), skipped_configs_);
 }
 
 void MirrorStep::warn_of_members() {

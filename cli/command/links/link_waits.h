@@ -39,7 +39,7 @@ bool is_listed_since(const admin::LinkDescription& link, std::int64_t waited_ms)
 std::vector<std::string> skipped_topics(const admin::LinkDescription& link,
                                         const std::vector<std::string>& patterns = {});
 // Returns the groups of which the link does not copy all offsets.
-std::vector<std::string> skipped_groups(const admin::LinkDescription& link);
+std::vector<std::string> skipped_names(const admin::LinkDescription& link, const char* kind);
 
 // A link has caught up when it has all that the source had after the wait began. Reports are up to
 // a second old, so a lag of 0 alone would not prove that. If the link skips a topic, the wait fails

@@ -130,7 +130,7 @@ TEST(CatchUpWait, FailsForASkippedTopicOnceTheOthersHaveCaughtUp) {
   skip("topic", "...");
   EXPECT_THAT(skipped_topics(link, {"ord*"}), testing::ElementsAre("orders", "..."));
   skip("group", "idle");
-  EXPECT_THAT(skipped_groups(link), testing::Contains("idle"));
+  EXPECT_THAT(skipped_names(link, "group"), testing::Contains("idle"));
 }
 
 TEST(MirrorStepWait, RefusalCountsOnlyOnceItHasLasted) {

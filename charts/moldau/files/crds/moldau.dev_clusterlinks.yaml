@@ -445,7 +445,7 @@ spec:
                 items:
                   properties:
                     kind:
-                      description: "One of topic, promoted-topic, config, group and acl."
+                      description: "One of topic, promoted-topic, config, group, group-config and acl."
                       type: string
                     name:
                       description: Its name.

@@ -64,10 +64,6 @@ class Switchover {
     if (random_.chance(1, 2)) run_.start_faults();
     random_.chance(1, 2) ? fail_over() : promote();
     run_.set_regions(target_, &source_);
-    if (run_.features.queues) {
-      run_.configure(target_, {admin::ConfigResource::Kind::kGroup, kWorkerGroup},
-                     run_.features.queue_configs());
-    }
     run_.start_applications();
   }
 
@@ -99,7 +95,7 @@ class Switchover {
       const auto status = attend();
       for (int i = 0; status && i < status->sync().skipped_size(); ++i) {
         const auto& skipped = status->sync().skipped(i);
-        if (skipped.kind() == "group") return skipped.name() + ": " + skipped.reason();
+        if (skipped.kind().starts_with("group")) return skipped.name() + ": " + skipped.reason();
       }
       const auto age_ms = status ? admin::groups_age_ms(*status) : std::nullopt;
       if (age_ms && std::chrono::milliseconds(*age_ms) < waited) return "";
