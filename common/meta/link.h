@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -65,10 +66,18 @@ struct Mirror {
   base::LeaderEpoch promoted_epoch{0};
   // A reverse link sets this to the negated time of its takeover. Release 7cd35a5 set it to 0.
   base::WallMs created_ms = 0;
+  // A planned promotion stores where each partition's copy has ended, because the log forgets that
+  // when its start passes the offset. It is empty below base::kLossLevel.
+  std::vector<std::int64_t> promotion_offsets;
   friend bool operator==(const Mirror&, const Mirror&) = default;
 
   bool is_promoted() const {
     return state == MirrorState::kPromoted || state == MirrorState::kFailedOver;
+  }
+  std::optional<std::int64_t> promotion_offset(std::int32_t partition) const {
+    const auto index = static_cast<std::size_t>(partition);
+    if (state != MirrorState::kPromoted || index >= promotion_offsets.size()) return std::nullopt;
+    return promotion_offsets[index];
   }
 };
 

@@ -56,13 +56,15 @@ proto::LinkRecord record_of(const Link& link) {
 }
 
 Mirror mirror_of(const proto::MirrorRecord& record) {
-  return {.link = record.link(),
-          .source_topic_id = from_proto(record.source_topic_id()),
-          .state = static_cast<MirrorState>(record.state()),
-          .first_offsets = {record.first_offsets().begin(), record.first_offsets().end()},
-          .attempt = record.attempt(),
-          .promoted_epoch = base::LeaderEpoch(record.promoted_epoch()),
-          .created_ms = record.created_ms()};
+  return {
+      .link = record.link(),
+      .source_topic_id = from_proto(record.source_topic_id()),
+      .state = static_cast<MirrorState>(record.state()),
+      .first_offsets = {record.first_offsets().begin(), record.first_offsets().end()},
+      .attempt = record.attempt(),
+      .promoted_epoch = base::LeaderEpoch(record.promoted_epoch()),
+      .created_ms = record.created_ms(),
+      .promotion_offsets = {record.promotion_offsets().begin(), record.promotion_offsets().end()}};
 }
 
 proto::MirrorRecord record_of(base::Uuid topic_id, const Mirror& mirror) {
@@ -75,6 +77,7 @@ proto::MirrorRecord record_of(base::Uuid topic_id, const Mirror& mirror) {
   record.set_attempt(mirror.attempt);
   record.set_promoted_epoch(mirror.promoted_epoch.value());
   record.set_created_ms(mirror.created_ms);
+  for (const std::int64_t offset : mirror.promotion_offsets) record.add_promotion_offsets(offset);
   return record;
 }
 

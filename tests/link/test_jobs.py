@@ -11,7 +11,7 @@ from harness.process import run, start_together
 from harness.suite import Suite
 from link.clients import Reader, Transactor, commit, committed, read_all, write
 from link.steps import await_caught_up, create_topic, mirror_all, run_tests
-from link.test_retention import losses
+from link.test_retention import delete_all, losses
 
 
 def start_sites(sites: Sites, from_kafka: bool) -> Any:
@@ -82,6 +82,7 @@ def fail_over_in_parts(sites: Sites) -> None:
 
 def abort_after_a_promotion(sites: Sites) -> None:
     a, b = (node.bootstrap for node in start_sites(sites, False))
+    write(a, ["invoices"], 3)
     job = Transactor("invoice", a, ["invoices"], "other")
     job.begin()
     link = mirror_all(sites, a, b)
@@ -89,6 +90,8 @@ def abort_after_a_promotion(sites: Sites) -> None:
     job.producer.abort_transaction(TIMEOUT)
     job.begin()
     job.producer.abort_transaction(TIMEOUT)
+    write(b, ["invoices"], 20)
+    delete_all(sites, b, "invoices")  # Kafka Streams purges its repartition topics in this way.
     commit(a, "billing", "orders", [8])
     link.run("promote", "--yes")
     equal(committed(b, "billing", "orders")[0][0], 8, "the offset")

@@ -82,6 +82,7 @@ io::Task<std::vector<client::Try<PartitionBounds>>> read_bounds(
   }
   std::vector<client::Try<PartitionBounds>> results;
   results.reserve(partitions.size());
+  const meta::ImagePtr image = call.node.image();
   for (const PairedPartition& each : partitions) {
     std::optional<client::Error> error;
     const auto offset = [&](std::size_t which) {
@@ -94,6 +95,9 @@ io::Task<std::vector<client::Try<PartitionBounds>>> read_bounds(
     PartitionBounds bounds{offset(kSourceStart), offset(kSourceEnd), offset(kMirrorStart),
                            offset(kMirrorEnd)};
     if (each.promoted_epoch) bounds.promoted_at = offset(kPromotion);
+    const meta::Topic* topic = image->topic(each.name.first);
+    if (topic != nullptr && topic->mirror)
+      bounds.stored_promotion = topic->mirror->promotion_offset(each.name.second);
     results.push_back(error ? client::Try<PartitionBounds>(std::unexpect, *error) : bounds);
   }
   co_return results;

@@ -24,7 +24,9 @@ void suspect(Suspicions& found, LinkDifference difference, Basis basis = Basis::
 
 void compare_promoted_bounds(const std::string& partition, const PartitionBounds& bounds,
                              Suspicions& found) {
-  const std::int64_t promoted_at = *bounds.promoted_at;
+  const bool is_deleted = bounds.mirror_start >= *bounds.promoted_at;
+  const std::int64_t promoted_at =
+      is_deleted && bounds.stored_promotion ? *bounds.stored_promotion : *bounds.promoted_at;
   const std::string offsets = "it ends at offset " + std::to_string(bounds.source_end) +
                               ", and the partition was promoted at offset " +
                               std::to_string(promoted_at) + ".";
@@ -33,8 +35,7 @@ void compare_promoted_bounds(const std::string& partition, const PartitionBounds
             {"offsets", partition, "The source has records that were not copied: " + offsets},
             Basis::kCertain);
   }
-  // Once retention has passed the promotion, this cluster no longer knows its offset.
-  if (bounds.mirror_start >= promoted_at && bounds.source_end <= promoted_at &&
+  if (is_deleted && !bounds.stored_promotion && bounds.source_end <= promoted_at &&
       bounds.source_start < bounds.source_end) {
     suspect(found, {"offsets", partition,
                     "The source has records that could not be compared, because this cluster has "

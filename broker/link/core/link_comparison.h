@@ -70,6 +70,7 @@ struct PartitionBounds {
   std::int64_t mirror_start = 0;
   std::int64_t mirror_end = 0;
   std::optional<std::int64_t> promoted_at;
+  std::optional<std::int64_t> stored_promotion;  // Unlike the log's answer, it outlasts retention.
 
   // Returns where the records end that came from the source.
   std::int64_t copied_end() const { return promoted_at.value_or(mirror_end); }

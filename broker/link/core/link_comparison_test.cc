@@ -62,6 +62,8 @@ TEST(LinkComparison, ComparesOffsets) {
       {{0, 10, 5, 50, 10}, ""},
       {{0, 10, 30, 50, 30}, "could not be compared"},
       {{10, 10, 30, 50, 30}, ""},
+      {{0, 10, 30, 50, 30, 10}, ""},
+      {{0, 12, 30, 50, 30, 10}, "not copied: it ends at offset 12"},
       {{0, 13, 0, 50, 10}, "not copied: it ends at offset 13"},
       {{0, 8, 0, 50, 10}, "lacks records that were copied"},
   };

@@ -222,7 +222,8 @@ io::Task<void> CopiedEnds::read_here(meta::Link link, const TopicListing& listin
 }
 
 // The end of an epoch is never below the log's start, so a promotion there may have been earlier.
-// Any record that the source still has may then be one that was never copied.
+// Unless its offset is stored, any record that the source still has may then be one that was never
+// copied.
 io::Task<void> CopiedEnds::doubt_deleted_promotions(meta::ImagePtr image,
                                                     const TopicListing& listing,
                                                     CopyBarrier::Copies& copies) {
@@ -237,7 +238,10 @@ io::Task<void> CopiedEnds::doubt_deleted_promotions(meta::ImagePtr image,
     if (!start) {
       copies.at(partition).end.reset();
     } else if (*start >= copies.at(partition).end) {
-      theirs.push_back({partition, listed_leader(listing, partition), client::kEarliest});
+      const auto stored = image->topic(partition.first)->mirror->promotion_offset(partition.second);
+      if (stored) copies.at(partition).end = std::min(*stored, *start);
+      if (!stored)
+        theirs.push_back({partition, listed_leader(listing, partition), client::kEarliest});
     }
   }
   const OffsetAnswers starts = co_await read_offsets(host_.source(), std::move(theirs));

@@ -251,6 +251,13 @@ TEST_F(LinkGroupHolds, DoubtsAPromotionAtTheLogsStart) {
   EXPECT_EQ(pass_at(80), 70);
   there.start = 50;
   EXPECT_EQ(pass(), 80);
+  there.start = 0;
+  meta::Mirror known = here.mirror("out", meta::MirrorState::kPromoted);
+  known.promotion_offsets = {50};
+  here.set_mirror("out", known);
+  EXPECT_EQ(pass_at(85), 85);
+  there.topic_ends["out"] = 51;
+  EXPECT_EQ(pass_at(90), 85);
 }
 
 // Goal: a member that has committed nothing here does not end the following of resets.

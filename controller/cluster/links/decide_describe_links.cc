@@ -79,6 +79,7 @@ void describe_mirror(const meta::Topic& topic, const MirrorReports& known, bool 
   out.set_name(topic.name);
   *out.mutable_mirror() = meta::record_of(topic.id, *topic.mirror);
   out.mutable_mirror()->clear_first_offsets();
+  out.mutable_mirror()->clear_promotion_offsets();
   out.set_partition_count(static_cast<std::int32_t>(topic.partitions.size()));
   // Partitions that were added after the promotion have never been mirrored.
   const auto mirrored = static_cast<std::int32_t>(

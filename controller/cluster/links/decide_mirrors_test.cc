@@ -200,6 +200,7 @@ TEST_F(DecideMirrors, PromotesWhenAllLeadersHaveFinished) {
     status.set_producer_id(found);
   }));
   EXPECT_EQ(mirror().state, State::kPromoted);
+  EXPECT_EQ(mirror().promotion_offset(1), 100);
   EXPECT_EQ(mirror().promoted_epoch.value(), 9000 + meta::kPromotionEpochMargin);
   for (const int index : {0, 1}) EXPECT_EQ(leader_epoch(index), mirror().promoted_epoch.value());
   EXPECT_GT(image->next_producer_id(), found);

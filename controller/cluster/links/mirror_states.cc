@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "common/base/level.h"
 #include "common/base/mutant.h"
 #include "controller/cluster/brokers/producer_id_allocator.h"
 #include "controller/cluster/links/limits.h"
@@ -104,6 +105,12 @@ void MirrorStates::begin_resync(const meta::Topic& topic) {
 void MirrorStates::make_writable(const meta::Topic& topic, MirrorState state) {
   meta::Mirror mirror = *topic.mirror;
   mirror.state = state;
+  mirror.promotion_offsets.clear();
+  if (state == MirrorState::kPromoted && image_.level() >= base::kLossLevel) {
+    const MirrorReports& known = reports_.of_topic(topic.id);
+    for (std::size_t index = 0; index < topic.partitions.size(); ++index)
+      mirror.promotion_offsets.push_back(known.current(topic, index)->status.end_offset());
+  }
   if (MUTANT("link-keeps-epoch")) {
     mirror.promoted_epoch = base::LeaderEpoch(largest_leader_epoch(topic));
   } else {
