@@ -47,6 +47,8 @@ def promote_beside_a_job(from_kafka: bool, sites: Sites) -> None:
     job.producer.commit_transaction(TIMEOUT)
     await_hold(link, "invoices-0, which has more records")
     equal((read_all(b, ["invoices"]), committed(b, "billing", "orders")[0][0]), ([], 0), "the invoices and the offset")
+    sites.commands(b).run("topic", "delete-records", "orders", "--before", "3", "--yes")
+    equal(committed(b, "billing", "orders")[0][0], 3, "the held offset after retention has passed it")
     reader.finish()
 
 
@@ -94,7 +96,9 @@ def abort_after_a_promotion(sites: Sites) -> None:
     delete_all(sites, b, "invoices")  # Kafka Streams purges its repartition topics in this way.
     commit(a, "billing", "orders", [8])
     link.run("promote", "--yes")
-    equal(committed(b, "billing", "orders")[0][0], 8, "the offset")
+    write(b, ["orders"], 2)
+    delete_all(sites, b, "orders")
+    equal((committed(b, "billing", "orders")[0][0], losses(sites, b)), (8, []), "an exactly copied offset, and the losses")
 
 
 def fail_over_behind_retention(sites: Sites) -> None:

@@ -118,7 +118,9 @@ bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& 
 ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) {
   return {.partition_index = offset.at.partition,
           .committed_offset = offset.offset,
-          .committed_leader_epoch = offset.leader_epoch,
+          .committed_leader_epoch = offset.is_followed && !asked.wants_followed
+                                        ? std::max(offset.leader_epoch, -1)
+                                        : offset.leader_epoch,
           .metadata = is_rewound(offset) && !asked.wants_followed ? "" : offset.metadata,
           .error_code = offset.error,
           .moldau_is_followed = asked.wants_followed && offset.is_followed};
@@ -187,19 +189,23 @@ void raise_to_log_start(Node& node, const Asked& asked, std::int64_t start,
                         group::FetchedOffset& held) {
   const meta::ImagePtr image = node.image();
   if (held.offset >= start || !rises_with_log_start(*image, held)) return;
-  // Monitoring tools also ask about groups that had lost their place before the copy began.
-  const auto& firsts = image->topic(held.at.topic)->mirror->first_offsets;
+  // A group that had lost its place before the copy began behaves as it did at the source.
+  const meta::Mirror& mirror = *image->topic(held.at.topic)->mirror;
   const auto index = static_cast<std::size_t>(held.at.partition);
-  const bool was_lost = !is_rewound(held) && index < firsts.size() && held.offset < firsts[index];
+  if (mirror.created_ms > 0 && index < mirror.first_offsets.size() &&
+      held.offset < mirror.first_offsets[index])
+    return;
   held.offset = start;
   held.leader_epoch = -1;
-  if (!asked.request.topics || (was_lost && !asked.require_stable)) return;
+  if (!asked.request.topics) return;
   node.loss_reports->record(
       {.kind = meta::LossKind::kApplication,
        .application = asked.request.group_id,
-       .message = "The records of " + held.at.topic +
-                  " at an offset that a link has copied for this group are deleted, so their "
-                  "results may be missing. The group goes on at the first record that is left."});
+       .message =
+           "The records of " + held.at.topic +
+           " at an offset that a link has copied for this group are deleted, so their results may "
+           "be missing. The group goes on at the first record that is left. Check its output, and "
+           "produce the missing input again. If nobody uses the group, delete it."});
 }
 
 // An offset whose limit is unknown is refused with an error at which consumers ask again. Tools

@@ -28,7 +28,7 @@ bool may_be_held(const meta::Image& image, const NamedPartition& partition,
   if (image.partition(partition.first, partition.second) == nullptr) return false;
   const auto& mirror = image.topic(partition.first)->mirror;
   if (!mirror || !mirror->is_promoted() || MUTANT("link-trusts-stored-offsets")) return false;
-  return mirror->state == meta::MirrorState::kFailedOver || leader_epoch < 0;
+  return mirror->state == meta::MirrorState::kFailedOver || leader_epoch == kHeldOffsetEpoch;
 }
 
 void PromotionQuery::add(const meta::Topic& topic, std::int32_t index) {

@@ -28,6 +28,8 @@ struct FollowedBounds {
 };
 using PromotionOffsets = std::map<NamedPartition, FollowedBounds>;
 
+// The link gives this leader epoch to an offset that it may hold back for good. Consumers see -1.
+inline constexpr std::int32_t kHeldOffsetEpoch = -2;
 // An offset has this metadata if a reversal has set it to the first record. It then stays although
 // the source lacks it, and rises with the log's start. Consumers do not see the metadata.
 inline constexpr std::string_view kRewoundOffsetMetadata = "moldau-rewound";
@@ -38,7 +40,7 @@ inline constexpr std::string_view kRewoundOffsetMetadata = "moldau-rewound";
 bool needs_promotion_offset(const meta::Image& image, const NamedPartition& partition);
 // Returns whether such an offset of a former mirror may be older than the group's at the source.
 // Retention may then pass it although the group has kept up. After a planned promotion, that holds
-// only for those that the link has held back or lowered, which have no leader epoch.
+// only for those with kHeldOffsetEpoch.
 bool may_be_held(const meta::Image& image, const NamedPartition& partition,
                  std::int32_t leader_epoch);
 

@@ -69,10 +69,10 @@ TEST(PromotionQueries, WaitForTheHighWatermark) {
 TEST(PromotionQueries, RaiseOnlyOffsetsThatMayBeHeld) {
   TestLinkImage here;
   here.add_topic("t", here.mirror("t"));
-  EXPECT_FALSE(may_be_held(*here.image, {"t", 0}, -1));
+  EXPECT_FALSE(may_be_held(*here.image, {"t", 0}, kHeldOffsetEpoch));
   here.set_mirror("t", here.mirror("t", meta::MirrorState::kPromoted));
-  EXPECT_TRUE(may_be_held(*here.image, {"t", 0}, -1));
-  EXPECT_FALSE(may_be_held(*here.image, {"t", 0}, 3));
+  EXPECT_TRUE(may_be_held(*here.image, {"t", 0}, kHeldOffsetEpoch));
+  EXPECT_FALSE(may_be_held(*here.image, {"t", 0}, -1));
   here.set_mirror("t", here.mirror("t", meta::MirrorState::kFailedOver));
   EXPECT_TRUE(may_be_held(*here.image, {"t", 0}, 3));
 }

@@ -5,7 +5,9 @@
 #include <tuple>
 #include <utility>
 
+#include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/group_pass.h"
+#include "common/base/level.h"
 #include "common/base/mutant.h"
 #include "proto/link.pb.h"
 
@@ -14,6 +16,11 @@ namespace {
 
 // An offset waits without longer metadata. The group's latest offset always gets all of it.
 constexpr std::size_t kWaitingMetadataBytesMax = 256;
+
+// Brokers of earlier releases would hand the mark to consumers.
+std::int32_t held_epoch(const meta::Image& image) {
+  return image.level() >= base::kLossLevel ? kHeldOffsetEpoch : -1;
+}
 
 bool has_same_leader_epoch(const meta::Image& before, const meta::Image* after,
                            const client::TopicPartition& partition) {
@@ -144,6 +151,8 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
       if (each.offset.metadata.size() > kWaitingMetadataBytesMax) each.offset.metadata.clear();
       history.waiting->offsets[partition] = each.offset;
     }
+    if (allowed.leader_epoch < 0 && !group.status.is_share)
+      allowed.leader_epoch = held_epoch(image);
     known.on_commit(allowed);
     if (allowed.offset > each.expected || (each.is_replay && allowed.offset >= 0)) {
       group.commits.push_back({partition, std::move(allowed), each.expected});
@@ -152,7 +161,8 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
       // The hold may outlast the link. See may_be_held() for what the epoch then tells.
       const bool is_lasting = barrier_.hold().cause == OffsetHold::Cause::kNoLongerCopied ||
                               !image.topic(partition.first)->is_mirror();
-      const std::int32_t epoch = is_lasting && known.is_own() ? -1 : here.leader_epoch;
+      const std::int32_t epoch =
+          is_lasting && known.is_own() ? held_epoch(image) : here.leader_epoch;
       if (epoch != here.leader_epoch ||
           known.take_renewal(host_.local().now(), renewal_interval())) {
         group.commits.push_back(

@@ -181,9 +181,9 @@ std::string LinkGroups::difference() {
     if (place.first != following) continue;
     const LeadersView& view = watch_.view(target_, kOrders, place.second);
     if (view.lineage == nullptr) continue;
-    const std::int64_t expected =
-        view.is_mirror ? offset : std::max(view.start, std::min(offset, view.promoted_at));
-    if (read_[place] == expected || (may_repeat_ && read_[place] < expected)) continue;
+    const std::int64_t expected = view.is_mirror ? offset : std::min(offset, view.promoted_at);
+    if (read_[place] == expected || (may_repeat_ && read_[place] <= std::max(expected, view.start)))
+      continue;
     return following + " has the offset " + std::to_string(read_[place]) + " instead of " +
            std::to_string(expected) + " for partition " + std::to_string(place.second);
   }
