@@ -111,7 +111,9 @@ std::string reversed_topics_text(const proto::PreviewLinkReply& preview, bool co
          table.draw(color) +
          "A partition of a compacted topic may be copied again as a whole.\n"
          "Followed groups go back to the source's offsets, or to the first record if it has none.\n"
-         "Other groups do not read again the records whose results are discarded.\n";
+         "Other groups do not read again the records whose results are discarded.\n"
+         "Delete the state directories that Kafka Streams applications have used with this "
+         "cluster.\n";
 }
 
 std::string failover_text(const admin::LinkDescription& link, const MirrorTopics& topics,
@@ -156,7 +158,8 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
   if (!link.link().groups().empty())
     summary +=
         " They cannot repeat records that the source has deleted, and do not go back for a mirror "
-        "that was added or resynced.";
+        "that was added or resynced. Exactly-once applications repeat records too, so their state "
+        "may count some twice.";
   return mirror_partition_table(rows, color) + rows_left_out(total, "partitions", "--json") + "\n" +
          link_paragraph(summary, "");
 }

@@ -41,6 +41,7 @@ std::vector<std::string> moved_groups(const admin::LinkDescription& link);
 std::optional<std::string> failover_warning(const proto::LinkRecord& link);
 inline constexpr const char* kGroupsAheadWarning =
     "Groups may be ahead of the results that are copied, so a failover now can skip their inputs. "
-    "That lasts until the mirrors have caught up and every group has its offsets here.";
+    "That lasts until every group has its offsets here, and each topic of the link has all that "
+    "the source has, or is excluded.";
 
 }  // namespace cli
