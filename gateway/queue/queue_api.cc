@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/level.h"
 #include "gateway/queue/caller_queues.h"
 #include "gateway/queue/receipt.h"
 #include "gateway/records/topic_cache.h"
@@ -39,6 +40,27 @@ Try<ReceiptRanges> ranges_of_receipts(const std::vector<std::string>& texts,
   return result;
 }
 
+bool is_unsupported_detail(const client::Try<void>& result) {
+  return !result && result.error().code == wire::ErrorCode::kUnsupportedVersion;
+}
+
+// Repeats only the refused ranges, because some leaders may have taken the delay or the reason.
+io::Task<void> repeat_without_detail(client::Client& kafka, client::Queue queue,
+                                     std::vector<client::HeldRange> ranges,
+                                     client::Acknowledgement type, base::Instant until,
+                                     client::Acknowledged& done) {
+  std::vector<client::HeldRange> refused;
+  for (std::size_t i = 0; i < ranges.size(); ++i) {
+    if (is_unsupported_detail(done.results[i])) refused.emplace_back(ranges[i]).type = type;
+  }
+  const client::AcknowledgeDetails none;
+  const client::Acknowledged again =
+      co_await client::acknowledge(kafka, std::move(queue), std::move(refused), none, until);
+  for (auto next = again.results.begin(); client::Try<void> & result : done.results) {
+    if (is_unsupported_detail(result)) result = *next++;
+  }
+}
+
 void append_failure(Json& object, const Failure& failure) {
   append_member(object, "error_code", failure.code);
   append_member(object, "message", failure.message);
@@ -46,7 +68,8 @@ void append_failure(Json& object, const Failure& failure) {
 
 // Any failed receipt gives an error status, so that a client which only checks that notices it.
 http::Response receipts_response(const std::vector<std::size_t>& range_of_receipt,
-                                 const client::Acknowledged& done, bool is_renewal) {
+                                 const client::Acknowledged& done, bool is_renewal,
+                                 const std::string& warning) {
   Json results = Json::array();
   std::optional<Failure> first;
   std::size_t failed_count = 0;
@@ -68,6 +91,7 @@ http::Response receipts_response(const std::vector<std::size_t>& range_of_receip
   append_member(body, "failed", failed_count);
   if (is_renewal && failed_count < results.size())
     append_member(body, "lock_ms", done.lock.count());
+  if (!warning.empty()) append_member(body, "warning", warning);
   if (first) append_member(body, "results", std::move(results));
   http::Response response = json_response(body, first ? first->status() : 200);
   response.body += '\n';
@@ -121,7 +145,7 @@ io::Task<Answer> QueueApi::post_receive(Call& call) {
 
 io::Task<Answer> QueueApi::post_receipts(Call& call, client::Acknowledgement type) {
   const bool is_renewal = type == client::Acknowledgement::kRenew;
-  const auto query = parse_receipts_query(call.request, type);
+  auto query = parse_receipts_query(call.request, type);
   if (!query) co_return std::unexpected(query.error());
   if (const auto admitted = admit(call); !admitted) co_return std::unexpected(admitted.error());
   const base::Instant started = call.caller->client().now();
@@ -132,9 +156,17 @@ io::Task<Answer> QueueApi::post_receipts(Call& call, client::Acknowledgement typ
   auto held = ranges_of_receipts(query->receipts, queue, query->type);
   if (!held) co_return std::unexpected(held.error());
   const auto kafka = call.caller->state<CallerQueues>().borrow_client();
-  const client::Acknowledged done = co_await client::acknowledge(
-      *kafka, queue, std::move(held->ranges), query->details, started + kQueueOutageTimeout);
-  co_return receipts_response(held->range_of_receipt, done, is_renewal);
+  const base::Instant until = started + kQueueOutageTimeout;
+  client::Acknowledged done =
+      co_await client::acknowledge(*kafka, queue, held->ranges, query->details, until);
+  if (query->is_detail_optional && std::ranges::any_of(done.results, is_unsupported_detail)) {
+    query->warning = std::string("The member ") +
+                     (type == client::Acknowledgement::kReject ? "reason" : "delay") +
+                     " was not applied. It needs feature version " +
+                     std::to_string(base::kLossLevel) + ".";
+    co_await repeat_without_detail(*kafka, queue, std::move(held->ranges), type, until, done);
+  }
+  co_return receipts_response(held->range_of_receipt, done, is_renewal, query->warning);
 }
 
 }  // namespace gateway

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <string_view>
-#include <tuple>
 
+#include "common/base/encoding/utf8.h"
 #include "common/text/quantity.h"
 #include "gateway/records/read_query.h"
 
@@ -66,6 +66,22 @@ Try<void> set_detail(ReceiptsQuery& query, std::string_view name, std::string_vi
   return {};
 }
 
+Try<void> set_member(ReceiptsQuery& query, std::string_view name, const Json& value) {
+  if (!value.is_string()) return fail(400, "It must be a string.");
+  if (query.details.lock.count() > 0) return fail(400, "The URL has that parameter too.");
+  std::string_view text = value.get_ref<const std::string&>();
+  if (name == "reason" && text.size() > kQueueReasonSizeMax) {
+    std::size_t size = kQueueReasonSizeMax;
+    while (size > 0 && base::utf8_sequence(text.substr(size)) == 0) --size;
+    text = text.substr(0, size);
+    query.warning = "The reason was cut to " + std::to_string(size) + " bytes.";
+  }
+  const client::Acknowledgement before = query.type;
+  Try<void> set = set_detail(query, name, text);
+  query.is_detail_optional = query.type != before;
+  return set;
+}
+
 // These two stop after one receipt too many.
 Try<void> add_json_receipts(std::string_view body, const std::string& detail,
                             ReceiptsQuery& query) {
@@ -82,14 +98,9 @@ Try<void> add_json_receipts(std::string_view body, const std::string& detail,
   }
   const Json* value = detail.empty() ? nullptr : member(*json, detail);
   if (value == nullptr || value->is_null()) return {};
-  // Earlier releases accept any value of this member, and `lock_ms` shows what has been granted.
-  if (detail == "lock") {
-    if (value->is_string() && query.details.lock.count() == 0)
-      std::ignore = set_lock(query.details.lock, value->get_ref<const std::string&>());
-    return {};
-  }
-  if (!value->is_string()) return fail(400, "The member " + detail + " must be a string.");
-  return set_detail(query, detail, value->get_ref<const std::string&>());
+  if (const auto set = set_member(query, detail, *value); !set)
+    query.warning = "The member " + detail + " was not applied. " + set.error().message;
+  return {};
 }
 
 void add_plain_receipts(std::string_view body, std::vector<std::string>& receipts) {

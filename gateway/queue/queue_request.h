@@ -27,6 +27,9 @@ struct ReceiptsQuery {
   std::vector<std::string> receipts;  // Those of the URL come before those of the body.
   client::Acknowledgement type{};     // A delay or a reason changes that of the route.
   client::AcknowledgeDetails details;
+  // Earlier releases ignore the body's other members, so these never make a request fail.
+  bool is_detail_optional = false;
+  std::string warning;  // It says what was cut or not applied.
 };
 Try<ReceiptsQuery> parse_receipts_query(const http::Request& request,
                                         client::Acknowledgement route);

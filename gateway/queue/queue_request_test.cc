@@ -71,9 +71,26 @@ TEST(QueueRequest, ReadsADelayAndAReason) {
             120'000);
   EXPECT_EQ(parse(kRenew, "", R"({"receipts":[],"lock":"25h"})").value().details.lock.count(), 0);
   EXPECT_FALSE(parse(kRelease, "delay=8d"));
-  EXPECT_FALSE(parse(kRelease, "", R"({"receipts":[],"delay":5})"));
   EXPECT_FALSE(parse(kRelease, "reason=bad"));
   EXPECT_FALSE(parse(kReject, "reason=" + std::string(kQueueReasonSizeMax + 1, 'x')));
+}
+
+// Goal: a body that earlier releases accept is no error, and the worker learns what became of it.
+TEST(QueueRequest, WarnsOfUnusableMembers) {
+  const auto parse = [](client::Acknowledgement route, const std::string& text) {
+    return parse_receipts_query(queue_request_with("", R"({"receipts":[],)" + text + "}"), route)
+        .value();
+  };
+  for (const auto& [route, text] :
+       {std::pair(kRelease, R"("delay":5)"), std::pair(kRelease, R"("delay":"8d")"),
+        std::pair(kReject, R"("reason":{})"), std::pair(kRenew, R"("lock":"25h")")}) {
+    EXPECT_EQ(parse(route, text).type, route);
+    EXPECT_THAT(parse(route, text).warning, testing::HasSubstr("was not applied"));
+  }
+  const std::string start(kQueueReasonSizeMax - 1, 'x');
+  const ReceiptsQuery cut = parse(kReject, R"("reason":")" + start + R"(\u20ac")");
+  EXPECT_EQ(cut.details.reason, start);
+  EXPECT_EQ(cut.warning, "The reason was cut to 1023 bytes.");
 }
 
 }  // namespace

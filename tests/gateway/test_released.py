@@ -122,6 +122,11 @@ def gateway_goes_first(stack, old):
             for path, body in ((f"{QUEUE}/release?delay=1m", held), (f"{QUEUE}/reject?reason=x", held),
                                ("/v1/topics/jobs/queues/new/receive?from=earliest", None)):
                 says(gateway.call("POST", path, body, status=501), "needs feature version 11")
+            for route, member in ("release", "delay"), ("reject", "reason"):
+                equal(gateway.call("POST", f"{QUEUE}/{route}", {**held, member: "1h"})["warning"],
+                      f"The member {member} was not applied. It needs feature version 11.", "the warning")
+                if route == "release":
+                    held = {"receipts": [receive(gateway)["receipt"]]}
     finally:
         node.kill()
 
