@@ -157,7 +157,9 @@ TEST_F(ShareNode, DeadLettersWaitForATopicThatAcceptsThem) {
                            {"__dlq.errors.message", "A consumer rejected the record."},
                            {"__dlq.moldau.topic.id", partition("t", 2)->topic_id().to_string()},
                            {"__dlq.moldau.copied", "false"}};
-  EXPECT_EQ(letters("dlq.new"), std::vector{expected});
+  auto written = letters("dlq.new");
+  EXPECT_EQ(written.at(0).erase("__dlq.moldau.fingerprint"), 1u);
+  EXPECT_EQ(written, std::vector{expected});
 }
 
 TEST_F(ShareNode, DeadLettersHaveTheOriginalsThatExistAndFit) {

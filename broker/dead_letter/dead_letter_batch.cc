@@ -32,11 +32,12 @@ using Need = DeadLetterBatch::Need;
 struct Original {
   const record::RecordView* record = nullptr;  // It is null if the record is gone or unreadable.
   record::Codec codec = record::Codec::kNone;
-  bool is_aborted = false;
+  std::string_view aborted;  // This is the value of the header.
+  base::WallMs timestamp = 0;
 };
 
-std::string_view message_of(const DeadLetterOrder::Range& range) {
-  if (!range.reason.empty()) return range.reason;
+std::string_view message_of(const DeadLetterOrder::Range& range, bool has_reason) {
+  if (has_reason && !range.reason.empty()) return range.reason;
   switch (range.cause) {
     case DeadLetterCause::kRejected:
       return "A consumer rejected the record.";
@@ -60,12 +61,16 @@ std::string dead_letter_path(const record::RecordView& record, const std::string
   return path;
 }
 
-bool is_aborted_batch(const record::BatchView& batch, const std::vector<AbortedTxn>& aborted) {
-  return batch.is_transactional() && std::ranges::any_of(aborted, [&](const AbortedTxn& each) {
-           return each.producer_id == batch.producer_id() &&
-                  each.first_offset <= batch.base_offset() &&
-                  batch.base_offset() <= each.last_offset;
-         });
+// A copy does not wait for the outcome, because retention could remove the originals meanwhile.
+std::string_view aborted_header(const record::BatchView& batch,
+                                const std::vector<AbortedTxn>* aborted) {
+  if (!batch.is_transactional()) return "false";
+  if (aborted == nullptr) return letter_names::kUndecided;
+  const auto has_batch = [&](const AbortedTxn& each) {
+    return each.producer_id == batch.producer_id() && each.first_offset <= batch.base_offset() &&
+           batch.base_offset() <= each.last_offset;
+  };
+  return std::ranges::any_of(*aborted, has_batch) ? "true" : "false";
 }
 
 // Returns the smaller of the batch and its compressed form.
@@ -133,17 +138,17 @@ class DeadLetterBuilder {
   // `aborted` is null for a batch that is not below the last stable offset.
   void add_from(const record::BatchView& batch, const std::vector<AbortedTxn>* aborted) {
     if (batch.is_control()) return add_bare_until(batch.next_offset());
-    // A copy can outlive its original, and is then the only record of the transaction's outcome.
-    if (options_.copies && batch.is_transactional() && aborted == nullptr)
-      return stop_for(Need::kEndOfTransaction);
-    const bool is_aborted = aborted != nullptr && is_aborted_batch(batch, *aborted);
+    const std::string_view outcome = aborted_header(batch, aborted);
+    const bool has_append_time = batch.timestamp_type() == record::TimestampType::kLogAppendTime;
     const record::Codec codec = batch.codec().value_or(record::Codec::kNone);
     // A batch that cannot be decoded may be just what the consumers failed on.
     (void)for_each_record(batch, [&](const record::RecordView& original) {
       if (original.offset_delta < 0 || original.offset_delta > batch.last_offset_delta()) return;
       const base::Offset offset = batch.base_offset() + original.offset_delta;
       add_bare_until(offset);
-      if (!is_done() && next_ == offset) add({&original, codec, is_aborted});
+      if (is_done() || next_ != offset) return;
+      add({&original, codec, outcome,
+           has_append_time ? batch.max_timestamp() : batch.timestamp_at(original.timestamp_delta)});
     });
     add_bare_until(batch.next_offset());
   }
@@ -172,7 +177,7 @@ class DeadLetterBuilder {
                         original.record->headers.size() <= kCopiedHeadersMax;
     if (!path.empty() && ("," + path + ",").contains("," + options_.topic + ",")) {
       ++result_.circling_count;
-    } else if (add_letter(copies ? original : Original{}, path)) {
+    } else if (add_letter(original, path, copies)) {
       ++result_.count;
     } else {
       is_full_ = true;
@@ -185,18 +190,19 @@ class DeadLetterBuilder {
   }
 
   // Returns false if the dead letter has to wait for the next batch.
-  bool add_letter(const Original& original, const std::string& path) {
-    const Letter letter = letter_for(original, path);
+  bool add_letter(const Original& original, const std::string& path, bool copies) {
+    const Letter letter = letter_for(original, path, copies);
     if (builder_.uncompressed_size() + letter.size_max() <= options_.bytes_max) {
       letter.add_to(builder_, options_.now);
-      if (original.codec != record::Codec::kNone) codec_ = original.codec;
+      if (copies && original.codec != record::Codec::kNone) codec_ = original.codec;
+    } else if (result_.count > 0) {
+      return false;
+    } else if (!copies || !(compress_alone(letter, original.codec) ||
+                            compress_alone(letter, record::Codec::kZstd))) {
+      letter_for(original, path, false).add_to(builder_, options_.now);
       return true;
     }
-    if (result_.count > 0) return false;
-    if (original.record == nullptr ||
-        !(compress_alone(letter, original.codec) || compress_alone(letter, record::Codec::kZstd))) {
-      letter_for({}, path).add_to(builder_, options_.now);
-    }
+    if (copies) ++result_.copied_count;
     return true;
   }
 
@@ -209,19 +215,23 @@ class DeadLetterBuilder {
     return true;
   }
 
-  Letter letter_for(const Original& original, const std::string& path) const {
+  Letter letter_for(const Original& original, const std::string& path, bool copies) const {
     Letter letter;
     letter.add_header(letter_names::kTopic, order_.source->topic());
     letter.add_header(letter_names::kPartition, partition_);
     letter.add_header(letter_names::kOffset, std::to_string(next_.value()));
     letter.add_header(letter_names::kGroup, order_.group);
     letter.add_header(letter_names::kDeliveryCount, std::to_string(ranges_.front().delivery_count));
-    letter.add_header(letter_names::kMessage, message_of(ranges_.front()));
+    letter.add_header(letter_names::kMessage, message_of(ranges_.front(), options_.has_reasons));
     letter.add_header(letter_names::kTopicId, topic_id_);
-    letter.add_header(letter_names::kCopied, original.record != nullptr ? "true" : "false");
+    letter.add_header(letter_names::kCopied, copies ? "true" : "false");
     if (!path.empty()) letter.add_header(letter_names::kPath, path);
-    if (original.record == nullptr) return letter;
-    letter.add_header(letter_names::kAborted, original.is_aborted ? "true" : "false");
+    if (options_.has_fingerprints && original.record != nullptr) {
+      letter.add_header(letter_names::kFingerprint,
+                        letter_names::fingerprint(original.timestamp, *original.record));
+    }
+    if (!copies) return letter;
+    letter.add_header(letter_names::kAborted, original.aborted);
     letter.copy(*original.record);
     return letter;
   }
@@ -258,12 +268,13 @@ std::expected<void, std::string> add_originals(
     return std::unexpected(std::string(wire::name(answer.error)));
   }
   if (answer.remote && !remote) {
-    builder.stop_for(request.read_committed ? Need::kBucket : Need::kEndOfTransaction);
+    builder.stop_for(request.read_committed ? Need::kStableFromBucket : Need::kUnstableFromBucket);
     return {};
   }
   if (answer.slice || (answer.remote && remote->bytes.length > 0)) {
     const io::FileSlice& slice = answer.slice ? answer.slice->bytes : remote->bytes;
     const std::vector<AbortedTxn>& aborted = answer.slice ? answer.aborted : remote->aborted;
+    const bool is_stable = answer.slice ? request.read_committed : remote->is_stable;
     base::Bytes bytes(slice.length);
     const auto size = slice.file->read_at(bytes, slice.position);
     if (!size) return std::unexpected(size.error().what);
@@ -271,7 +282,7 @@ std::expected<void, std::string> add_originals(
     for (auto batch = batches.next(); batch && !builder.is_done(); batch = batches.next()) {
       if (batch->last_offset() < builder.next()) continue;
       if (!batch->crc_ok()) return std::unexpected("a batch is damaged");
-      builder.add_from(*batch, request.read_committed ? &aborted : nullptr);
+      builder.add_from(*batch, is_stable ? &aborted : nullptr);
     }
   } else if (answer.error == wire::ErrorCode::kNone && from < source.bounds().end &&
              from >= answer.high_watermark) {
@@ -286,7 +297,7 @@ std::expected<void, std::string> add_originals(
 std::expected<DeadLetterBatch, std::string> DeadLetterBatch::build(const DeadLetterOrder& order,
                                                                    const Options& options) {
   DeadLetterBuilder builder(order, options);
-  if (!options.copies && !options.may_be_dead_letters)
+  if (!options.copies && !options.has_fingerprints && !options.may_be_dead_letters)
     builder.add_bare_until(base::Offset(INT64_MAX));
   for (auto remote = options.remote; !builder.is_done(); remote.reset()) {
     if (const auto added = add_originals(*order.source, remote, builder); !added) {

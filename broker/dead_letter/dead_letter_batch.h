@@ -21,15 +21,19 @@ namespace broker {
 struct DeadLetterBatch {
   static constexpr std::uint32_t kOriginalsReadBytes = 256 << 10;
 
-  // Batches below the last stable offset, and the aborted transactions that overlap them.
+  // Batches, and the aborted transactions that overlap them if they are below the last stable
+  // offset.
   struct Originals {
     io::FileSlice bytes;
     std::vector<AbortedTxn> aborted;
+    bool is_stable = true;
   };
   struct Options {
     base::Offset from;  // The order has a record at or after this offset.
     base::WallMs now = 0;
     bool copies = false;
+    bool has_fingerprints = false;
+    bool has_reasons = true;
     // A record gets no copy if it exceeds this alone, even when it is compressed.
     std::size_t bytes_max = 0;
     std::int32_t count_max = 0;  // This is at least 1.
@@ -39,7 +43,7 @@ struct DeadLetterBatch {
     bool may_be_dead_letters = false;  // The originals come from a dead-letter topic.
   };
   // What the original at `end` needs before its dead letter can be built.
-  enum class Need : std::uint8_t { kNothing, kBucket, kEndOfTransaction };
+  enum class Need : std::uint8_t { kNothing, kStableFromBucket, kUnstableFromBucket };
 
   // An original that retention or compaction has removed, or that cannot be decoded, gets a dead
   // letter without a copy. The error says why the log could not be read. The batch is empty only if
@@ -49,6 +53,7 @@ struct DeadLetterBatch {
 
   base::Bytes bytes;
   std::int32_t count = 0;
+  std::int32_t copied_count = 0;
   base::Offset end;  // The order's records below this offset are done once the batch is written.
   Need need = Need::kNothing;
   // So many originals are dead letters that have been in the topic before, and get no further one.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 #include "broker/partition/log_reader.h"
@@ -28,6 +29,7 @@ class DeadLetterBatches : public ::testing::Test, protected test::TieredReplicas
                 }));
     }
     EXPECT_EQ(built->count, std::ssize(values));
+    EXPECT_EQ(built->count - built->copied_count, std::ranges::count(values, '-'));
     options.from = built->end;
     return values + " to " + std::to_string(built->end.value());
   }

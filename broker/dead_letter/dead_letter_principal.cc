@@ -9,8 +9,9 @@ constexpr std::string_view kBeforePrincipalHost = " from ";
 
 }  // namespace
 
-std::optional<DeadLetterPrincipal> DeadLetterPrincipal::of(const config::Overrides& group) {
-  const auto found = group.find(kDeadLetterPrincipalConfig);
+std::optional<DeadLetterPrincipal> DeadLetterPrincipal::of(const config::Overrides& group,
+                                                           std::string_view key) {
+  const auto found = group.find(key);
   if (found == group.end() || found->second == kUnrestrictedPrincipal) return std::nullopt;
   const std::string& text = found->second;
   const std::size_t at = text.rfind(kBeforePrincipalHost);
@@ -32,8 +33,8 @@ wire::Error DeadLetterPrincipal::check(const auth::Permissions& permissions,
   const auto denial = [&](const std::string& what) {
     return wire::Error{wire::ErrorCode::kTopicAuthorizationFailed,
                        to_string() + " has configured the dead letters and lacks " + what +
-                           ". Grant that, or set errors.deadletterqueue.topic.name again as a user "
-                           "who has it"};
+                           ". Grant that, or check who can read the dead-letter topic and set "
+                           "errors.deadletterqueue.topic.name again as a user who has it"};
   };
   if (lacks(Operation::kWrite, access.topic)) return denial("Write on it");
   if (access.copied_topic && lacks(Operation::kRead, *access.copied_topic))

@@ -1,5 +1,5 @@
-// The user whose ACLs apply to a share group's dead letters, which is whoever has chosen their
-// topic or enabled their copies. A config of the group names that user, so that each dead letter
+// The users whose ACLs apply to a share group's dead letters: whoever has chosen their topic, and
+// whoever has enabled their copies since. The group's configs name them, so that each dead letter
 // can be checked, also for a topic that the group begins to read later. Pure.
 #pragma once
 
@@ -13,9 +13,10 @@
 
 namespace broker {
 
-// Only brokers and super users choose this config's value.
+// Only brokers and super users choose the values of these two configs.
 inline constexpr std::string_view kDeadLetterPrincipalConfig = "moldau.share.dead.letter.principal";
-// It has this value if a super user has configured the dead letters.
+inline constexpr std::string_view kCopyPrincipalConfig = "moldau.share.dead.letter.copy.principal";
+// This value stands for a super user.
 inline constexpr std::string_view kUnrestrictedPrincipal = "unrestricted";
 
 // What the broker is about to do in the user's name.
@@ -31,7 +32,8 @@ struct DeadLetterPrincipal {
 
   // Returns nothing if the dead letters were configured by somebody to whom no ACL applied, or
   // before feature version 11.
-  static std::optional<DeadLetterPrincipal> of(const config::Overrides& group);
+  static std::optional<DeadLetterPrincipal> of(const config::Overrides& group,
+                                               std::string_view key = kDeadLetterPrincipalConfig);
   std::string to_string() const;
   // The error names the missing permission.
   wire::Error check(const auth::Permissions& permissions, const DeadLetterAccess& access) const;

@@ -33,33 +33,16 @@ using wire::ErrorCode;
 
 // Each step of an order may take this long: creating the topic, and committing one batch.
 constexpr std::chrono::milliseconds kDeadLetterStepTimeout{10'000};
-// An order looks so often whether a transaction has ended, and fails after one step's time.
-constexpr std::chrono::milliseconds kDeadLetterTransactionPoll{250};
 // A Produce request needs less than this besides its batch.
 constexpr std::int32_t kProduceOverheadBytes = 1'000;
 
-config::BrokerLayers config_layers_of(const Node& node, const meta::Image& image) {
-  return {.broker = &image.broker_configs(node.broker_id),
-          .cluster = &image.cluster_configs(),
-          .controllers = &image.controller_configs(),
-          .given = &node.config.given};
-}
-
 wire::Error check_dead_letter_name(const config::ShareGroupConfig& group) {
-  if (group.dead_letter_topic.starts_with("__")) {
+  if (group.dead_letter_topic.starts_with("__"))
     return {ErrorCode::kInvalidConfig, "its name starts with __, as those of internal topics do"};
-  }
   if (group.dead_letter_topic.starts_with(group.dead_letter_topic_prefix)) return {};
   return {ErrorCode::kInvalidConfig, "its name does not start with " +
                                          group.dead_letter_topic_prefix +
                                          " (errors.deadletterqueue.topic.name.prefix)"};
-}
-
-wire::Error check_dead_letter_access(Node& node, const config::Overrides& group,
-                                     const DeadLetterAccess& access) {
-  const auto user = DeadLetterPrincipal::of(group);
-  if (!user) return {};
-  return user->check(node.access_control->permissions_of(user->principal, user->host), access);
 }
 
 }  // namespace
@@ -89,7 +72,11 @@ class DeadLetterWriter::Delivery {
         order_(std::make_shared<const DeadLetterOrder>(std::move(order))),
         done_(std::move(done)),
         end_(order_->ranges.empty() ? base::Offset(0) : order_->ranges.front().first),
-        timeout_([this] { finish({ErrorCode::kRequestTimedOut, "no answer came in time"}); }) {}
+        timeout_([this] {
+          const wire::Error error{ErrorCode::kRequestTimedOut, "no answer came in time"};
+          if (remote_from_) return on_unreadable(error);
+          finish(error);
+        }) {}
 
   void start(std::list<Delivery>::iterator place) {
     place_ = place;
@@ -105,11 +92,12 @@ class DeadLetterWriter::Delivery {
     return scope_.guard(std::bind_front(step, this));
   }
   void begin_batch();
+  wire::Error authorize(const config::Overrides& group, bool creates_topic);
   void create_topic();
   void on_created(std::expected<proto::CreateTopicsReply, CallError> reply);
-  void build(const config::TopicConfig& topic, bool copies);
+  void build(const config::TopicConfig& topic);
   void send(Built built);
-  void await_transaction();
+  void on_unreadable(wire::Error error);
   void read_remote();
   void append_here();
   void on_produced(wire::ProduceResponse* response, const io::IoError& error);
@@ -124,8 +112,9 @@ class DeadLetterWriter::Delivery {
   std::list<Delivery>::iterator place_;
   base::Offset end_;  // The dead letters below this offset are committed.
   base::Timer timeout_;
-  base::Timer poll_{[this] { begin_batch(); }};
-  base::Duration polled_for_{};
+  bool wants_copies_ = false;
+  bool may_read_ = false;  // Whoever chose the topic may see the originals.
+  bool omits_fingerprints_ = false;
   bool has_created_ = false;
   // These shrink the next batch after one was too large, as it can be in the topic's codec.
   std::int32_t count_max_ = INT32_MAX;
@@ -154,7 +143,10 @@ struct DeadLetterWriter::Delivery::Commit final : PartitionListener {
 void DeadLetterWriter::Delivery::begin_batch() {
   if (order_->ranges.empty() || end_ > order_->ranges.back().last) return finish({});
   const auto image = node_.image();
-  const config::BrokerLayers layers = config_layers_of(node_, *image);
+  const config::BrokerLayers layers{.broker = &image->broker_configs(node_.broker_id),
+                                    .cluster = &image->cluster_configs(),
+                                    .controllers = &image->controller_configs(),
+                                    .given = &node_.config.given};
   const auto group = config::ShareGroupConfig::resolve(image->group_configs(order_->group), layers);
   topic_ = group.dead_letter_topic;
   if (topic_.empty()) {
@@ -171,10 +163,9 @@ void DeadLetterWriter::Delivery::begin_batch() {
     return finish(std::move(error));
   }
   const meta::Topic* topic = image->topic(topic_);
-  DeadLetterAccess access{.topic = topic_,
-                          .creates_topic = topic == nullptr && group.dead_letter_auto_create};
-  if (group.dead_letter_copies_record) access.copied_topic = order_->source->topic();
-  if (auto error = check_dead_letter_access(node_, image->group_configs(order_->group), access);
+  wants_copies_ = group.dead_letter_copies_record;
+  if (auto error = authorize(image->group_configs(order_->group),
+                             topic == nullptr && group.dead_letter_auto_create);
       error.code != ErrorCode::kNone) {
     return finish(std::move(error));
   }
@@ -197,7 +188,23 @@ void DeadLetterWriter::Delivery::begin_batch() {
     return finish({ErrorCode::kLeaderNotAvailable,
                    "its partition " + std::to_string(partition_) + " has no leader"});
   }
-  build(config, group.dead_letter_copies_record && !omits_next_copy_);
+  build(config);
+}
+
+wire::Error DeadLetterWriter::Delivery::authorize(const config::Overrides& group,
+                                                  bool creates_topic) {
+  const auto check = [&](std::string_view key, const DeadLetterAccess& access) {
+    const auto user = DeadLetterPrincipal::of(group, key);
+    if (!user) return wire::Error();
+    return user->check(node_.access_control->permissions_of(user->principal, user->host), access);
+  };
+  const DeadLetterAccess writing{.topic = topic_, .creates_topic = creates_topic};
+  const DeadLetterAccess copying{.topic = topic_, .copied_topic = order_->source->topic()};
+  const wire::Error denial = check(kDeadLetterPrincipalConfig, copying);
+  may_read_ = denial.code == ErrorCode::kNone;
+  wire::Error error = check(kDeadLetterPrincipalConfig, writing);
+  if (error.code != ErrorCode::kNone || !wants_copies_) return error;
+  return may_read_ ? check(kCopyPrincipalConfig, copying) : denial;
 }
 
 void DeadLetterWriter::Delivery::create_topic() {
@@ -230,7 +237,7 @@ void DeadLetterWriter::Delivery::on_created(
                               guarded(&Delivery::begin_batch));
 }
 
-void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic, bool copies) {
+void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic) {
   timeout_.cancel();
   const std::int32_t bytes_max =
       std::min({topic.max_message_bytes, topic.segment_bytes,
@@ -238,7 +245,9 @@ void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic, bool co
   const DeadLetterBatch::Options options{
       .from = end_,
       .now = node_.clock.wall_ms(),
-      .copies = copies,
+      .copies = wants_copies_ && !omits_next_copy_,
+      .has_fingerprints = may_read_ && !omits_fingerprints_,
+      .has_reasons = may_read_,
       .bytes_max = static_cast<std::size_t>(std::max(0, bytes_max)),
       .count_max = count_max_,
       .remote = std::exchange(remote_, std::nullopt),
@@ -251,7 +260,7 @@ void DeadLetterWriter::Delivery::build(const config::TopicConfig& topic, bool co
 }
 
 void DeadLetterWriter::Delivery::send(Built built) {
-  if (!built) return finish({ErrorCode::kKafkaStorageError, std::move(built.error())});
+  if (!built) return on_unreadable({ErrorCode::kKafkaStorageError, std::move(built.error())});
   batch_ = std::make_shared<DeadLetterBatch>(std::move(*built));
   if (batch_->circling_count > 0) {
     node_.diag.warn("share", "dead letters are not written again to a topic that they have been in",
@@ -260,9 +269,8 @@ void DeadLetterWriter::Delivery::send(Built built) {
                      {"count", std::to_string(batch_->circling_count)}});
   }
   if (batch_->count == 0) end_ = batch_->end;
-  if (batch_->need == DeadLetterBatch::Need::kEndOfTransaction) return await_transaction();
   reactor_.executor.timers().set(timeout_, reactor_.executor.now() + kDeadLetterStepTimeout);
-  if (batch_->need == DeadLetterBatch::Need::kBucket) {
+  if (batch_->need != DeadLetterBatch::Need::kNothing) {
     remote_from_ = batch_->end;
     return read_remote();
   }
@@ -282,34 +290,33 @@ void DeadLetterWriter::Delivery::send(Built built) {
       });
 }
 
-void DeadLetterWriter::Delivery::await_transaction() {
-  polled_for_ += kDeadLetterTransactionPoll;
-  if (polled_for_ > kDeadLetterStepTimeout) {
-    return finish({ErrorCode::kRequestTimedOut, "the copy of offset " +
-                                                    std::to_string(end_.value()) + " of " +
-                                                    order_->source->name().to_string() +
-                                                    " waits for an open transaction to end"});
-  }
-  reactor_.executor.timers().set(poll_, reactor_.executor.now() + kDeadLetterTransactionPoll);
+// A fingerprint is no reason to hold up the queue.
+void DeadLetterWriter::Delivery::on_unreadable(wire::Error error) {
+  if (wants_copies_ || std::exchange(omits_fingerprints_, true)) return finish(std::move(error));
+  remote_from_.reset();
+  begin_batch();
 }
 
 void DeadLetterWriter::Delivery::read_remote() {
   if (!remote_from_) return;
   using Outcome = tier::TieredReader::Outcome;
+  const bool is_stable = batch_->need == DeadLetterBatch::Need::kStableFromBucket;
   ReadRequest request{.from = *remote_from_,
                       .bytes_max = DeadLetterBatch::kOriginalsReadBytes,
                       .at_least_one_batch = true,
-                      .read_committed = true};
+                      .read_committed = is_stable};
   ReadAnswer answer;
   const Outcome outcome = reader_.read(*order_->source, request, answer);
   if (outcome == Outcome::kWaiting) return;
-  if (outcome == Outcome::kFailed) return finish({answer.error, reader_.failure()});
+  if (outcome == Outcome::kFailed) return on_unreadable({answer.error, reader_.failure()});
   if (answer.cold) return reader_.warm_up({*answer.cold}, guarded(&Delivery::read_remote));
   reader_.note_warm();
   if (answer.slice) reader_.note_used(answer, answer.slice->bytes.length);
   // An original in a gap of the log has no slice, and gets a dead letter without key and value.
-  if (answer.error == ErrorCode::kNone && request.from < answer.last_stable)
-    remote_ = {answer.slice ? answer.slice->bytes : io::FileSlice{}, std::move(answer.aborted)};
+  const io::FileSlice bytes = answer.slice ? answer.slice->bytes : io::FileSlice{};
+  const base::Offset end = is_stable ? answer.last_stable : answer.high_watermark;
+  if (answer.error == ErrorCode::kNone && request.from < end)
+    remote_ = {bytes, std::move(answer.aborted), is_stable};
   remote_from_.reset();
   begin_batch();
 }
@@ -347,6 +354,12 @@ void DeadLetterWriter::Delivery::on_written(wire::Error error) {
   const bool is_too_large =
       error.code == ErrorCode::kMessageTooLarge || error.code == ErrorCode::kRecordListTooLarge;
   if (error.code == ErrorCode::kNone) {
+    if (wants_copies_ && batch_->copied_count < batch_->count) {
+      node_.diag.warn("share", "dead letters lack copies of removed, malformed or large records",
+                      {{"group", order_->group},
+                       {"partition", order_->source->name().to_string()},
+                       {"count", std::to_string(batch_->count - batch_->copied_count)}});
+    }
     end_ = batch_->end;
     omits_next_copy_ = false;
   } else if (is_too_large && !omits_next_copy_) {

@@ -30,11 +30,12 @@ void warn_of_unchecked_groups(const Node& node, const meta::Image& before,
   if (before.level() >= base::kLossLevel) return;
   const UncheckedGroups found = find_unchecked_groups(node, after);
   for (const std::string& group : found.names) {
-    node.diag.warn(
-        "share", "no ACLs apply to a group's dead letters, because its configs name no user",
-        {{"group", group},
-         {"such_groups", std::to_string(found.count)},
-         {"hint", "review its configs, and set " + std::string(kDeadLetterPrincipalConfig)}});
+    node.diag.warn("share",
+                   "no ACLs apply to a group's dead letters, because its configs name no user",
+                   {{"group", group},
+                    {"such_groups", std::to_string(found.count)},
+                    {"hint", "check who can read its dead-letter topic, and then set " +
+                                 std::string(kDeadLetterPrincipalConfig)}});
   }
 }
 

@@ -9,9 +9,7 @@
 #include "common/base/mutant.h"
 #include "common/client/group_offsets.h"
 #include "common/client/offsets.h"
-#include "common/record/dead_letter.h"
 #include "common/record/delay_header.h"
-#include "common/text/quantity.h"
 
 namespace admin {
 namespace {
@@ -22,14 +20,6 @@ constexpr std::chrono::milliseconds kRedriveFetchWait{500};
 constexpr std::chrono::years kRedriveProgressRetention{100};
 // A header takes this much memory besides its text.
 constexpr std::int64_t kRedriveHeaderBytes = 72;
-
-std::optional<std::string_view> header_value(const client::FetchedRecord& record,
-                                             std::string_view name) {
-  for (const auto& [key, value] : record.headers) {
-    if (key == name) return value;
-  }
-  return std::nullopt;
-}
 
 auto origin_of(const DeadLetter& letter) {
   return std::tie(letter.topic, letter.partition, letter.offset, letter.topic_id);
@@ -44,17 +34,20 @@ std::span<const DeadLetter> take_same(std::span<const DeadLetter>& letters,
   return std::exchange(letters, letters.subspan(count)).first(count);
 }
 
-// The offset may hold another record by now, if the topic was created again or its log truncated.
-bool is_original_of(const DeadLetter& letter, const client::FetchedRecord& record,
-                    const client::TopicInfo& topic) {
-  if (record.offset != letter.offset) return false;
-  if (letter.has_copy) return record.key == letter.key && record.value == letter.value;
-  return letter.topic_id.value_or(topic.id) == topic.id;
-}
-
 std::string origin_text(const DeadLetter& letter) {
   return "offset " + std::to_string(letter.offset) + " of " +
          client::partition_name(letter.topic, letter.partition);
+}
+
+std::string why_not_found(const DeadLetter& letter, const client::TopicInfo& topic,
+                          const Redrive::Options& options) {
+  const base::Uuid id = letter.topic_id.value_or(topic.id);
+  if (letter.fingerprint || id == topic.id || std::ranges::count(options.former_topic_ids, id) > 0)
+    return origin_text(letter) + " is gone, and the dead letter has no copy";
+  return "topic " + topic.name +
+         " had another ID; if a link or a restore has copied it, give --from and "
+         "--former-topic-id=" +
+         id.to_string();
 }
 
 // Fetches once at the first letter's offset, so that the records between distant letters are not
@@ -79,41 +72,6 @@ io::Task<Try<std::int64_t>> read_originals(Client& client, client::TopicInfo top
 }
 
 }  // namespace
-
-std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
-                                            std::string_view group) {
-  namespace headers = record::dead_letter;
-  if (header_value(record, headers::kGroup) != group) return std::nullopt;
-  const auto number = [&](std::string_view name) {
-    return text::parse_integer(header_value(record, name).value_or("")).value_or(-1);
-  };
-  const std::string_view topic = header_value(record, headers::kTopic).value_or("");
-  const std::int64_t partition = number(headers::kPartition);
-  const std::int64_t offset = number(headers::kOffset);
-  if (topic.empty() || topic.size() > kTopicNameBytesMax || partition < 0 ||
-      partition > INT32_MAX || offset < 0) {
-    return std::nullopt;
-  }
-  DeadLetter letter{
-      .topic = std::string(topic),
-      .partition = static_cast<std::int32_t>(partition),
-      .offset = offset,
-      .topic_id = base::Uuid::parse(header_value(record, headers::kTopicId).value_or("")),
-      .has_copy = record.key || record.value || header_value(record, headers::kCopied) == "true",
-      .key = std::optional<std::string>(record.key),
-      .value = std::optional<std::string>(record.value),
-      .place = "offset " + std::to_string(record.offset) + " of " +
-               client::partition_name(record.topic, record.partition)};
-  for (const auto& [name, value] : record.headers) {
-    if (name == headers::kAborted) letter.is_aborted = value != "false";
-    if (name.starts_with(headers::kOriginalPrefix)) {
-      letter.headers.emplace_back(name.substr(headers::kOriginalPrefix.size()), value);
-    } else if (!name.starts_with(headers::kReservedPrefix)) {
-      letter.headers.emplace_back(name, value);
-    }
-  }
-  return letter;
-}
 
 Redrive::Redrive(Client& client, RedrivePlan plan, Options options)
     : client_(client),
@@ -183,7 +141,8 @@ io::Task<Try<void>> Redrive::read_letters() {
   // A leader that fails while it writes a dead letter leaves it to its successor to write again.
   // The one that says most stays.
   std::ranges::sort(letters_, {}, [](const DeadLetter& letter) {
-    return std::tuple(origin_of(letter), !letter.is_aborted.has_value(), !letter.has_copy);
+    return std::tuple(origin_of(letter), !letter.is_aborted.has_value(), !letter.has_copy,
+                      !letter.fingerprint);
   });
   const auto repeated = std::ranges::unique(letters_, {}, origin_of);
   letters_.erase(repeated.begin(), repeated.end());
@@ -286,7 +245,8 @@ io::Task<Try<void>> Redrive::send_next_originals(client::BufferedProducer& produ
   const auto add_until = [&](std::int64_t last, const client::FetchedRecord* record) {
     for (; !letters.empty() && letters.front().offset <= last; letters = letters.subspan(1)) {
       const DeadLetter& letter = letters.front();
-      const bool is_same = record != nullptr && is_original_of(letter, *record, producer.topic());
+      const bool is_same = record != nullptr && is_original_of(letter, *record, producer.topic().id,
+                                                               options_.former_topic_ids);
       needs_outcome = is_same && record->is_transactional && letter.offset >= committed.end;
       if (needs_outcome) return;
       add(producer, letter, is_same ? record : nullptr, committed);
@@ -334,7 +294,9 @@ void Redrive::add(client::BufferedProducer& producer, const DeadLetter& letter,
   if (is_aborted && !MUTANT("redrive-sends-aborted"))
     return skip(letter, origin_text(letter) + " belongs to an aborted transaction");
   if (original == nullptr && !letter.has_copy)
-    return skip(letter, origin_text(letter) + " is gone, and the dead letter has no copy");
+    return skip(letter, why_not_found(letter, producer.topic(), options_));
+  if (original == nullptr && letter.is_undecided)
+    return skip(letter, origin_text(letter) + " is gone, and its transaction was undecided");
   if (original == nullptr && !letter.is_aborted.has_value() && options_.skips_unverified)
     return skip(letter, origin_text(letter) + " is gone, and may have been aborted");
   if (options_.is_dry_run) return count_sent(letter, original != nullptr);

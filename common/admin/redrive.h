@@ -12,34 +12,16 @@
 #include <set>
 #include <span>
 #include <string>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 #include "common/admin/limits.h"
+#include "common/admin/redrive_letter.h"
 #include "common/admin/redrive_plan.h"
 #include "common/admin/requests.h"
 #include "common/client/fetcher.h"
 #include "common/client/producer/buffered_producer.h"
 
 namespace admin {
-
-// A dead letter, with what its headers say about the record that failed.
-struct DeadLetter {
-  std::string topic;
-  std::int32_t partition = 0;
-  std::int64_t offset = 0;
-  std::optional<base::Uuid> topic_id;  // Apache Kafka does not write it.
-  bool has_copy = false;               // The next three are then the original's.
-  std::optional<std::string> key;
-  std::optional<std::string> value;
-  std::vector<std::pair<std::string, std::optional<std::string>>> headers;
-  std::optional<bool> is_aborted;  // Only a copy says so, and not one of Kafka or an older release.
-  std::string place;  // It is the dead letter's own partition and offset, for messages.
-};
-// Returns nothing unless the record is a well-formed dead letter of the group.
-std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
-                                            std::string_view group);
 
 // One task uses it at a time, and does not use it again after an error.
 class Redrive {
@@ -49,6 +31,8 @@ class Redrive {
     std::optional<std::int64_t> limit;  // It ends after so many dead letters.
     // It skips the copies that do not say whether their original was aborted, if that is gone.
     bool skips_unverified = false;
+    // The user vouches that a link or a restore has copied a topic from one of these.
+    std::vector<base::Uuid> former_topic_ids;
   };
   struct Outcome {
     std::int64_t originals = 0;  // These were sent from their topic, with their headers.

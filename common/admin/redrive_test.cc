@@ -53,6 +53,30 @@ TEST(AdminDeadLetter, RestoresTheHeadersOfItsOriginal) {
   EXPECT_EQ(letter_with(letter_headers::kAborted, "true").value().is_aborted, true);
 }
 
+// Goal: the fingerprint decides whatever the topic's ID is, and stored ones stay valid.
+TEST(AdminDeadLetter, KnowsItsOriginalByTheFingerprint) {
+  // This is the CRC-32C of "5,-,3:job,1:h,0:".
+  DeadLetter letter = letter_with(letter_headers::kFingerprint, "3250799335").value();
+  letter.topic_id = base::Uuid{1, 1};
+  const client::FetchedRecord original{
+      .offset = 7, .timestamp = 5, .value = "job", .headers = {{"h", ""}}};
+  EXPECT_TRUE(is_original_of(letter, original, {2, 2}, {}));
+  std::vector others(4, original);
+  others[0].timestamp = 6;
+  others[1].key = "";
+  others[2].value = "jog";
+  others[3].headers.clear();
+  for (const auto& other : others) EXPECT_FALSE(is_original_of(letter, other, {1, 1}, {}));
+}
+
+TEST(AdminDeadLetter, TakesAFormerTopicIdOnlyForOlderRecords) {
+  const base::Uuid former[] = {{1, 1}};
+  const DeadLetter letter{.topic_id = former[0], .written_at = 5};
+  EXPECT_FALSE(is_original_of(letter, {.timestamp = 5}, {2, 2}, {}));
+  EXPECT_TRUE(is_original_of(letter, {.timestamp = 5}, {2, 2}, former));
+  EXPECT_FALSE(is_original_of(letter, {.timestamp = 6}, {2, 2}, former));
+}
+
 class AdminRedrive : public TestPartitions {};
 
 TEST_F(AdminRedrive, ResumesWithinTheLog) {

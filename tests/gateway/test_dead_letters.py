@@ -1,6 +1,7 @@
 """The dead letters of records that workers reject over HTTP, and their redrive."""
 
 import functools
+import time
 from typing import Any
 
 from harness import deps
@@ -67,17 +68,19 @@ def aborted_records(stack: Stack, copies: bool) -> None:
     write = functools.partial(run_script, deps.python(), TRANSACTIONS, stack.node.bootstrap, topic.name)
     redrive = functools.partial(stack.commands.run, "group", "redrive", queue.group, "--yes", code=1)
     write("abort", "commit", "open")
+    until_equal("the committed records", WITHIN, topic.values, ["commit"], every=0.02)
     queue.settle("reject", *queue.take(3))
-    await_letters(letters, 2 if copies else 3)
-    if not copies:
-        check("an open transaction" in redrive(), "the redrive waits for the outcome")
+    equal([headers_of(letter).get("__dlq.moldau.aborted") for letter in await_letters(letters, 3)],
+          ["true", "false", "undecided"] if copies else [None] * 3, "the outcomes while a transaction is open")
+    check("an open transaction" in redrive(), "the redrive waits for the outcome")
     write()
-    await_letters(letters, 3)
     until_equal("the last marker", WITHIN,
                 lambda: described(stack.commands, queue.group)["partitions"][0]["log_end_offset"], 6, every=0.02)
     if copies:
         stack.commands.run("topic", "delete-records", topic.name, "--before", "6", "--yes")
-    equal(redrive().count("belongs to an aborted transaction"), 2, "the warnings of the redrive")
+    said = redrive()
+    equal((said.count("belongs to an aborted transaction"), said.count("was undecided")), (1, 1) if copies else (2, 0),
+          "the warnings of the redrive")
     equal(topic.values(), ["commit"] * (1 if copies else 2), "the committed records")
 
 
@@ -96,6 +99,27 @@ def unverified_copies(stack: Stack) -> None:
     equal(topic.values(), [], "the records with the option")
     check("--skip-unverified" in redrive(), "the warning names the option")
     equal(topic.values(), ["7"], "the records without the option")
+
+
+def copied_topic(stack: Stack) -> None:
+    """The topic gets another ID. Its first two records come back, and the third offset gets an unrelated one."""
+    topic, queue, letters = queue_with_letters(stack, "letters-moved", False)
+    jobs = [{"value": value, "timestamp": int(time.time() - 60) * 1000, "headers": {"trace": "7"}} for value in "abc"]
+    topic.add(*jobs)
+    first, _, third = queue.take(3)
+    queue.settle("reject", first, third)
+    earlier = headers_of(await_letters(letters, 2)[0]) | {"__dlq.errors.offset": "1"}
+    del earlier["__dlq.moldau.fingerprint"]
+    letters.add({"headers": earlier})
+    stack.commands.run("topic", "delete", topic.name, "--yes")
+    new_topic(stack.gateway, stack.commands, topic.name).add(*jobs[:2], jobs[2] | {"value": "x"})
+    queue.take(3)
+    redrive = functools.partial(stack.commands.run, "group", "redrive", queue.group, "--yes")
+    option = "--former-topic-id=" + earlier["__dlq.moldau.topic.id"]
+    check(option in redrive(code=1), "the remedy for the dead letter without a fingerprint")
+    equal(topic.values(), list("abxa"), "the records without the option")
+    redrive("--from=2", option)
+    equal(topic.values(), list("abxab"), "the records with the option")
 
 
 def refused_redrive(stack: Stack) -> None:
@@ -146,7 +170,7 @@ def permissions(stack: Stack) -> None:
         """The group begins to read the topic only now."""
         new_topic(alice, commands, name).post(name)
         queue = Queue(alice, name, group)
-        queue.settle("reject", *queue.take(1, **{"from": "earliest"}))
+        queue.settle("reject", *queue.take(1, **{"from": "earliest"}), reason="secret")
         until("the dead letter is blocked", WITHIN,
               lambda: f"lacks Read on topic {name}" in commands.run("group", "describe", group), every=0.02)
 
@@ -164,6 +188,16 @@ def permissions(stack: Stack) -> None:
     await_letters(letters, 2)
     commands.run("config", "set", "group", group, f"{PRINCIPAL}=User:{user}")
     reject_in("letters-third")
+    equal(configure("IncrementalAlterConfigs", {COPY: "false"}), 0, "the error of disabling copies")
+    _, trusted, bare = map(headers_of, await_letters(letters, 3))
+    equal((trusted["__dlq.errors.message"], bare["__dlq.errors.message"], "__dlq.moldau.fingerprint" in bare),
+          ("secret", "A consumer rejected the record.", False), "what is shown with and without Read")
+    commands.run("config", "set", "group", group, f"{COPY}=true")
+    reject_in("letters-copies-by-admin")
+    commands.run("config", "set", "group", group, f"{NAME}=dlq.own", f"{COPY}=false")
+    await_letters(letters, 4)
+    equal(configure("IncrementalAlterConfigs", {COPY: "true"}), 0, "the error of enabling copies")
+    reject_in("letters-topic-by-admin")
 
 
 def run_dead_letters(suite: Suite, stack: Stack) -> None:
@@ -173,6 +207,7 @@ def run_dead_letters(suite: Suite, stack: Stack) -> None:
     suite.run("dead letters: aborted originals are not redriven", lambda: aborted_records(stack, False))
     suite.run("dead letters: aborted copies are not redriven", lambda: aborted_records(stack, True))
     suite.run("dead letters: copies without an outcome can be skipped", lambda: unverified_copies(stack))
+    suite.run("dead letters: originals are recognized in a copy of their topic", lambda: copied_topic(stack))
     suite.run("dead letters: a redrive that must be repeated sends nothing", lambda: refused_redrive(stack))
     suite.run("dead letters: they do not go round in circles", lambda: circles(stack))
     suite.run("dead letters: the ACLs of whoever configured them apply", lambda: permissions(stack))

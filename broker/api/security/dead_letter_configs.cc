@@ -24,7 +24,7 @@ constexpr Permission kWritesDeadLetters{.api = "AlterConfigs", .topic = auth::Op
 // What a request does to the dead letters of one group.
 struct DeadLetterChange {
   std::optional<std::string> topic;  // It is empty if the request removes the name.
-  bool takes_over = false;           // The dead letters become the caller's choice.
+  bool enables_copies = false;
 };
 
 template <class Config>
@@ -39,29 +39,27 @@ DeadLetterChange dead_letter_change(const std::vector<Config>& configs) {
     if constexpr (IncrementalConfig<Config>) {
       if (config.config_operation == proto::CONFIG_OP_DELETE) value.clear();
     }
-    const bool enables_copies =
-        config.name == kDeadLetterCopyKey && !value.empty() && base::to_lower(value) != "false";
+    if (config.name == kDeadLetterCopyKey && !value.empty() && base::to_lower(value) != "false")
+      change.enables_copies = true;
     if (config.name == kDeadLetterNameKey && change.topic.value_or("").empty())
       change.topic = value;
-    if (change.topic || enables_copies || config.name == kDeadLetterPrincipalConfig)
-      change.takes_over = true;
   }
   return change;
 }
 
 // This does not look at the group's current configs, which another request may be changing.
 template <class Config>
-void name_dead_letter_principal(const Context& context, std::vector<Config>& configs) {
-  const auto names_user = [](const Config& each) {
-    return each.name == kDeadLetterPrincipalConfig && !base::trim(each.value.value_or("")).empty();
+void name_dead_letter_principal(const Context& context, std::vector<Config>& configs,
+                                std::string_view key, bool is_replaced, bool is_needed) {
+  const auto names_user = [&](const Config& each) {
+    return each.name == key && !base::trim(each.value.value_or("")).empty();
   };
   if (context.may.everything() && std::ranges::any_of(configs, names_user)) return;
-  const DeadLetterChange change = dead_letter_change(configs);
-  std::erase_if(configs,
-                [](const Config& each) { return each.name == kDeadLetterPrincipalConfig; });
-  if (!change.takes_over || context.node.image()->level() < base::kLossLevel) return;
-  Config config{.name = std::string(kDeadLetterPrincipalConfig)};
-  if (context.node.config.security->has_authorizer && change.topic != "") {
+  const auto count = std::erase_if(configs, [&](const Config& each) { return each.name == key; });
+  if (count > 0 && context.may.everything()) is_replaced = true;
+  if (!is_replaced || context.node.image()->level() < base::kLossLevel) return;
+  Config config{.name = std::string(key)};
+  if (context.node.config.security->has_authorizer && is_needed) {
     config.value = context.may.everything()
                        ? std::string(kUnrestrictedPrincipal)
                        : DeadLetterPrincipal{"User:" + context.caller.user(), context.caller.host()}
@@ -81,7 +79,7 @@ void guard_dead_letter_configs(Context& context, auto& request, auto& reply) {
     const meta::Configs& current = image->group_configs(asked.resource_name);
     const auto named = current.find(kDeadLetterNameKey);
     const std::string topic = change.topic.value_or(named == current.end() ? "" : named->second);
-    if (!change.takes_over || topic.empty()) return wire::ErrorCode::kNone;
+    if ((!change.topic && !change.enables_copies) || topic.empty()) return wire::ErrorCode::kNone;
     return unless(Permit(context.caller, kWritesDeadLetters).topic(topic), kTopicDenied);
   };
   remove_denied(request.resources, reply, error_of,
@@ -93,7 +91,12 @@ void guard_dead_letter_configs(Context& context, auto& request, auto& reply) {
                        .resource_name = asked.resource_name});
                 });
   for (auto& asked : request.resources) {
-    if (asked.resource_type == kGroupResource) name_dead_letter_principal(context, asked.configs);
+    if (asked.resource_type != kGroupResource) continue;
+    const auto [topic, enables_copies] = dead_letter_change(asked.configs);
+    name_dead_letter_principal(context, asked.configs, kDeadLetterPrincipalConfig,
+                               topic.has_value(), topic != "");
+    name_dead_letter_principal(context, asked.configs, kCopyPrincipalConfig,
+                               topic || enables_copies, !topic);
   }
 }
 

@@ -168,6 +168,19 @@ void add_redrive_command(CLI::App& group, Context& context) {
       ->type_name("TOPIC");
   command->add_flag("--skip-unverified", options->how.skips_unverified,
                     "Skip the copies that may be from aborted transactions");
+  const auto add_ids = [options](const std::vector<std::string>& texts) {
+    for (const std::string& text : texts) {
+      const auto id = base::Uuid::parse(text);
+      if (!id) throw CLI::ValidationError("--former-topic-id", text + " is not a topic ID");
+      options->how.former_topic_ids.push_back(*id);
+    }
+  };
+  command
+      ->add_option_function<std::vector<std::string>>(
+          "--former-topic-id", add_ids,
+          "The ID that a topic had before a link or a restore copied it")
+      ->type_name("ID")
+      ->allow_extra_args(false);
   command->add_flag("--dry-run", options->how.is_dry_run,
                     "Count the dead letters without sending them");
   command->add_flag("-y,--yes", options->yes, "Do not ask for confirmation");

@@ -70,12 +70,18 @@ constexpr Def kDefs[] = {
      .default_at_any_level = true,
      .documentation = "The topic that receives the records that a share group rejects or gives up. "
                       "If it is empty, they are only archived."},
+    {.name = "moldau.share.dead.letter.copy.principal",
+     .type = Type::kString,
+     .default_value = "",
+     .level = 11,
+     .documentation = "The user and host who enabled copies after the dead-letter topic was named. "
+                      "Brokers set it, and copies need this user's ACLs too."},
     {.name = "moldau.share.dead.letter.principal",
      .type = Type::kString,
      .default_value = "",
      .level = 11,
      .documentation = "The user and host whose ACLs apply to the group's dead letters. Brokers set "
-                      "it to whoever names the dead-letter topic or enables copies."},
+                      "it to whoever names the dead-letter topic."},
     {.name = "moldau.share.delivery.delay.max.ms",
      .type = Type::kInt,
      .default_value = "0",
