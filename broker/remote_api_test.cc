@@ -261,5 +261,48 @@ TEST_F(RemoteApi, ServesShareGroups) {
   EXPECT_EQ(sizes, std::vector<std::size_t>(6, 100));
 }
 
+TEST_F(RemoteApi, DeadLettersWithoutCopiesDoNotWaitForTheBucket) {
+  create_topic("dlq.t", 1);
+  configure("errors.deadletterqueue.group.enable", "true", "dlq.t");
+  configure("errors.deadletterqueue.topic.name", "dlq.t");
+  produce(2);
+  EXPECT_EQ(receive(1), "0-1x1");
+  offload();
+  bucket.faults.error = io::ObjectError::Kind::kUnavailable;
+  EXPECT_EQ(acknowledge(1, 0, 1, kReject), ErrorCode::kNone);
+  EXPECT_TRUE(
+      world.run_until([&] { return partition_of("dlq.t")->bounds().visible.value() == 2; }, 15s));
+}
+
+// Goal: a released record that the bucket does not return holds up no local ones, and the cause is
+// told. Method: an outage, then a lost object, and then the bucket as it was.
+TEST_F(RemoteApi, SharesLocalRecordsWithoutTheBucket) {
+  produce(2);
+  EXPECT_EQ(receive(1), "0-1x1");
+  EXPECT_EQ(acknowledge(1, 0, 1, kRelease), ErrorCode::kNone);
+  offload();
+  configure("moldau.remote.upload.max.ms", "-1", "t");
+  configure("local.retention.ms", "-2", "t");
+  bucket.faults.error = io::ObjectError::Kind::kUnavailable;
+  produce(1);
+  EXPECT_EQ(receive(2), "2-2x1");
+  begin_fetch(ann, {.max_wait_ms = 50'000, .max_records = 500});
+  world.run_for(11s);
+  EXPECT_EQ(receive(2), "KAFKA_STORAGE_ERROR");
+  EXPECT_TRUE(describe().error_message.value_or("").contains("bucket"));
+  produce(1);
+  EXPECT_EQ(end_fetch(ann), "3-3x1");
+  bucket.faults.error.reset();
+  auto log = bucket.objects.extract(std::ranges::find_if(
+      bucket.objects, [](const auto& each) { return each.first.ends_with(".log"); }));
+  EXPECT_EQ(receive(2, 500, 5'000), "KAFKA_STORAGE_ERROR");
+  EXPECT_EQ(acknowledge(2, 2, 2, kRelease), ErrorCode::kNone);
+  EXPECT_EQ(receive(2), "2-2x2");
+  bucket.objects.insert(std::move(log));
+  world.run_for(5s);
+  EXPECT_EQ(receive(2, 500, 5'000), "0-1x2");
+  EXPECT_EQ(describe().error_code, ErrorCode::kNone);
+}
+
 }  // namespace
 }  // namespace broker::test

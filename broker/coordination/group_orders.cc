@@ -7,6 +7,7 @@
 #include "broker/coordination/group_shard.h"
 #include "broker/coordination/group_topics.h"
 #include "broker/coordination/share_state_client.h"
+#include "broker/share_state/state_batches.h"
 #include "common/io/clock.h"
 
 namespace broker {
@@ -21,7 +22,8 @@ std::vector<share_state::Request> requests_of_order(const group::Order& order) {
   for (const auto& [at, start] : order.work.to_initialize) {
     share_state::State state{.state_epoch = order.work.state_epoch};
     state.is_followed = order.work.is_followed;
-    if (start >= 0) state.start = base::Offset(start);
+    if (start >= 0 || (order.work.keeps_existing && start == share_state::kEarliestStart.value()))
+      state.start = base::Offset(start);
     requests.push_back({.operation = share_state::Operation::kInitialize,
                         .key = key_of(at),
                         .state = std::move(state),

@@ -14,7 +14,7 @@ moldau_library(broker_group
     streams/assign/active_tasks.cc streams/assign/standby_tasks.cc streams/assign/task_assignor.cc
     streams/assign/topology.cc
     share/share_assignor.cc share/share_codec.cc share/share_group.cc share/share_rules.cc share/share_state_rules.cc
-    share/shared_topics.cc footprint.cc shard_budget.cc
+    share/shared_topics.cc share/awaited_topics.cc footprint.cc shard_budget.cc
   DEPS base wire)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
 target_link_libraries(broker_group PRIVATE PkgConfig::re2)

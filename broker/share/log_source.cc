@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -17,6 +18,8 @@ using wire::ErrorCode;
 constexpr std::int64_t kLookBytesMin = 1 << 20;
 constexpr std::int64_t kLookBytesMax = 16 << 20;
 constexpr std::uint64_t kWarmedBytesMax = 4 << 20;
+// A download that takes this much longer than requests wait for it is reported as a problem.
+constexpr std::chrono::seconds kDownloadOverdueAfter{10};
 
 }  // namespace
 
@@ -62,14 +65,44 @@ std::optional<LogSource::EpochLookup> LogSource::look_up_epochs(base::LeaderEpoc
   return partition_->bounds().leader_epoch == leader_epoch_ ? found : std::nullopt;
 }
 
-bool LogSource::may_have(base::Offset offset) const {
-  return !is_warming_ && offset != downloading_ && offset < visible_end() &&
-         empty_ != Span{offset, visible_end()};
+bool LogSource::may_have_at(std::optional<base::Offset> offset) const {
+  return offset && !is_warming_ && offset != downloading_ && *offset < visible_end() &&
+         empty_ != Span{*offset, visible_end()};
+}
+
+bool LogSource::may_have(const Window& window) const {
+  const auto next = window.next_offset();
+  return may_have_at(next && next == downloading_ ? window.next_offset_from(bounds_.local_start)
+                                                  : next);
+}
+
+bool LogSource::is_overdue(const Window& window) const {
+  return awaited_ && awaited_->offset == window.next_offset() &&
+         home_.now() >= awaited_->until + kDownloadOverdueAfter;
+}
+
+wire::Error LogSource::download_problem(const Window& window) const {
+  if (!downloading_ || !is_overdue(window)) return {};
+  return unreadable(*downloading_, "only the bucket has the record, and it is slow or unavailable");
 }
 
 std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
                                                              const Allowance& allowance, Now now) {
   const base::Offset from = *window.next_offset();
+  std::expected<Found, wire::Error> found;
+  if (from != downloading_) found = find_at(from, window, allowance, now);
+  const bool is_held_up = !found || (from == downloading_ && !is_warming());
+  if (!is_held_up || from >= bounds_.local_start) return found;
+  const auto local = window.next_offset_from(bounds_.local_start);
+  if (!may_have_at(local)) return found;
+  auto behind = find_at(*local, window, allowance, now);
+  if (behind && behind->records.empty() && !behind->has_moved && !is_warming_) return found;
+  return behind;
+}
+
+std::expected<LogSource::Found, wire::Error> LogSource::find_at(base::Offset from, Window& window,
+                                                                const Allowance& allowance,
+                                                                Now now) {
   ReadRequest request{.from = from,
                       .bytes_max = static_cast<std::uint32_t>(
                           std::clamp(allowance.bytes, kLookBytesMin, kLookBytesMax)),
@@ -79,6 +112,7 @@ std::expected<LogSource::Found, wire::Error> LogSource::find(Window& window,
   ReadAnswer answer;
   switch (reader_.read(*partition_, request, answer)) {
     case tier::TieredReader::Outcome::kAnswered:
+      if (awaited_ && awaited_->offset == from) awaited_.reset();
       break;
     case tier::TieredReader::Outcome::kWaiting:
       await_download(from);

@@ -53,11 +53,16 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
   // while the log is being cut, and after the leader epoch has changed.
   std::optional<EpochLookup> look_up_epochs(base::LeaderEpoch epoch, base::Offset end) const;
 
-  // Returns whether find() may have something at `offset`.
-  bool may_have(base::Offset offset) const;
+  // Returns whether find() may have something.
+  bool may_have(const Window& window) const;
+  // Returns whether the window's next record was asked of the bucket long ago, and not read since.
+  bool is_overdue(const Window& window) const;
+  // Returns an error if that download is still under way.
+  wire::Error download_problem(const Window& window) const;
   // The log is being read into the page cache, or records from the bucket are expected soon.
   bool is_warming() const { return is_warming_ || download_patience_.is_set(); }
   // Looks for records that the window can deliver, and archives what it passes on the way.
+  // Records that the bucket does not return hold up no local ones behind them.
   std::expected<Found, wire::Error> find(Window& window, const Allowance& allowance, Now now);
   base::Bytes excerpt(const Found& found) {
     return cache_.excerpt(id(), found.batches, found.records);
@@ -70,6 +75,9 @@ class LogSource final : public PartitionListener, public std::enable_shared_from
 
  private:
   PartitionId id() const { return {partition_->topic_id(), partition_->index()}; }
+  bool may_have_at(std::optional<base::Offset> offset) const;
+  std::expected<Found, wire::Error> find_at(base::Offset from, Window& window,
+                                            const Allowance& allowance, Now now);
   wire::Error scan(const ReadAnswer& answer, Selection& selection, bool reads_delays);
   io::IoResult<void> show_batches(SliceReader& batches, Selection& selection, bool reads_delays);
   void await_download(base::Offset offset);

@@ -304,8 +304,13 @@ void Operation::finish() {
       share->schedule();
     } else if (request_.reading == Reading::kDescribe && state.is_loaded()) {
       item.description = std::make_unique<Description>(share->describe(request_.omits_ranges));
+      item.read_error = share->download_problem();
     } else if (item.read_error.code == ErrorCode::kNone) {
       item.read_error = state.problem();
+      // To Kafka's clients, an outage of the bucket shows as latency, as in Fetch.
+      if (item.read_error.code == ErrorCode::kNone && request_.reading == Reading::kAcquire &&
+          request_.holder->session == 0)
+        item.read_error = share->download_problem();
     }
   }
   slots_.clear();

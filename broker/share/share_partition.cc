@@ -114,8 +114,18 @@ bool SharePartition::is_busy() const {
 
 bool SharePartition::may_offer() const {
   if (is_paused_ || !state_->may_acquire()) return false;
-  const auto next = state_->window()->next_offset();
-  return next && log_->may_have(*next);
+  return log_->may_have(*state_->window());
+}
+
+wire::Error SharePartition::download_problem() {
+  const Window* window = state_->window();
+  if (window == nullptr || !log_->is_overdue(*window)) return {};
+  // The download may have ended since the last look.
+  if (may_offer()) {
+    const auto found = find({.records = 1, .is_strict = true});
+    if (!found) return found.error();
+  }
+  return log_->download_problem(*window);
 }
 
 std::expected<LogSource::Found, wire::Error> SharePartition::find(const Allowance& allowance) {
@@ -138,7 +148,7 @@ Description SharePartition::describe(bool omits_ranges) {
   out.window = Span{window->start(), window->end()};
   out.totals = window->ranges().totals();
   out.is_full = window->is_full();
-  age_.update(*window, *log_);
+  age_.update(*window, *log_, node_.clock.wall_ms());
   out.oldest_age_ms = age_.age_ms(node_.clock.wall_ms());
   out.removed_count = window->removed_count();
   if (is_blocked_by_dead_letters()) out.dead_letter_error = dead_letters_->error();
@@ -152,7 +162,8 @@ Description SharePartition::describe(bool omits_ranges) {
 // Without requests, markers and aborted records would stay in the lag and later count as removed,
 // and a delayed record would hide the age of those behind it. A link sets the position in a mirror.
 void SharePartition::pass_undeliverable() {
-  if (age_.has_backlog() && state_->config()->delivery_delay_max_ms == 0) return;
+  if (age_.has_backlog() && !age_.is_uncommitted() && state_->config()->delivery_delay_max_ms == 0)
+    return;
   if (!may_offer() || partition()->is_mirror() || state_->window()->next_offset() == passed_to_)
     return;
   const auto found = find({.records = 1, .is_strict = true});
@@ -175,7 +186,7 @@ bool SharePartition::sweep(bool is_in_use) {
       swept_at - state_->confirmed_at() > trusted_for) {
     state_->check();
   }
-  if (window != nullptr) age_.update(*window, *log_);
+  if (window != nullptr) age_.update(*window, *log_, node_.clock.wall_ms());
   if (!is_in_use) pass_undeliverable();
   const base::Duration idle_max =
       age_.has_backlog() ? limits::kIdleWithBacklogMax : limits::kIdleMax;

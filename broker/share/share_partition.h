@@ -53,6 +53,8 @@ class SharePartition : public std::enable_shared_from_this<SharePartition> {
   bool may_offer() const;
   // Returns records that the caller may acquire at once. may_offer() must be true.
   std::expected<LogSource::Found, wire::Error> find(const Allowance& allowance);
+  // Returns an error if the next record has been waiting for the bucket for long.
+  wire::Error download_problem();
   base::Bytes excerpt(const LogSource::Found& found) { return log_->excerpt(found); }
   // It is as of the last sweep() or describe().
   const BacklogAge& age() const { return age_; }

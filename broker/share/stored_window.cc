@@ -9,6 +9,7 @@
 #include "broker/coordination/share_state_client.h"
 #include "broker/log/offset_lookup.h"
 #include "broker/share/request.h"
+#include "broker/share_state/state_batches.h"
 #include "broker/tier/read/offset_search.h"
 
 namespace broker::share {
@@ -43,7 +44,7 @@ StoredWindow::StoredWindow(Node& node, io::Executor& home, Stats& stats, Dropped
 
 void StoredWindow::configure(ConfigPtr config) {
   config_ = std::move(config);
-  if (window_) window_->configure(config_);
+  if (window_) window_->configure(config_, now());
 }
 
 bool StoredWindow::is_busy() const {
@@ -135,7 +136,9 @@ void StoredWindow::on_loaded(share_state::Result& result) {
   if (is_fenced_by(result.error)) return;
   if (result.error.code != ErrorCode::kNone) return fail(coordinator_failure(result.error));
   state_epoch_ = result.state.state_epoch;
-  if (result.state.start && !restore(result.state, *previous_leader_epoch_)) {
+  if (result.state.last_record_epoch == share_state::kAtLogStart) {
+    start_at(log_->bounds().start);
+  } else if (result.state.start && !restore(result.state, *previous_leader_epoch_)) {
     return close({ErrorCode::kNotLeaderOrFollower, {}});
   }
   previous_leader_epoch_ = base::LeaderEpoch(-1);

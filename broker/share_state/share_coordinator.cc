@@ -153,6 +153,10 @@ Result ShareCoordinator::initialize(const Call& call, const Request& request, Ou
                    .leader_epoch = base::LeaderEpoch(0),
                    .start = asked.start,
                    .complete_count = asked.start ? 0 : -1};
+  if (asked.start == kEarliestStart) {
+    current.state.start = base::Offset(0);
+    current.state.last_record_epoch = kAtLogStart;
+  }
   current.state.is_followed = asked.is_followed;
   current.created_ms = call.wall_ms;
   current.is_unread = true;

@@ -26,6 +26,12 @@ std::vector<StateBatch> merge(std::span<const StateBatch> stored,
                               std::span<const StateBatch> changes,
                               std::optional<base::Offset> start);
 
+// An initialization that keeps an existing state may have this start, from base::kLossLevel on. It
+// is stored as offset 0 with kAtLogStart for State::last_record_epoch. The first leader then starts
+// where its log does, and does not count the offsets before that as removed.
+inline constexpr base::Offset kEarliestStart{-2};
+inline constexpr base::LeaderEpoch kAtLogStart{-3};
+
 template <class WireBatch>
 std::vector<StateBatch> batches_from_wire(const std::vector<WireBatch>& from) {
   std::vector<StateBatch> to;

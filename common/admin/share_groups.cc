@@ -87,7 +87,8 @@ void take_windows(const Arrival& arrival, const std::map<base::Uuid, std::string
         result.errors.push_back(
             client::refusal(client::partition_name(name->second, each.partition_index),
                             each.error_code, each.error_message));
-        continue;
+        // A partition whose next record cannot be read has a window too.
+        if (each.start_offset < 0) continue;
       }
       ShareWindow& window = result.partitions[{name->second, each.partition_index}];
       window.counts = {each.available_count, each.delayed_count, each.acquired_count,

@@ -41,7 +41,11 @@ void take_share_state_request(const auto& from, share_state::Request& request) {
     state.start = share_state::start_from_wire(from.start_offset);
   }
   if constexpr (requires { from.is_followed; }) state.is_followed = from.is_followed;
-  if constexpr (requires { from.keeps_existing; }) request.keeps_existing = from.keeps_existing;
+  if constexpr (requires { from.keeps_existing; }) {
+    request.keeps_existing = from.keeps_existing;
+    if (from.keeps_existing && from.start_offset == share_state::kEarliestStart.value())
+      state.start = share_state::kEarliestStart;
+  }
   if constexpr (requires { from.state_batches; }) {
     state.complete_count = from.delivery_complete_count;
     state.batches = share_state::batches_from_wire(from.state_batches);

@@ -124,7 +124,7 @@ void ShareGroup::apply_state(const ShareRecord::StateMetadata& value) {
     SharedTopic& shared = shared_topics[topic.topic_id];
     shared.name = topic.topic_name;
     shared.initialized.insert(topic.partitions.begin(), topic.partitions.end());
-    shared.first_added = std::max(topic.first_added_partition, 0);
+    shared.first_added = topic.first_added_partition == -1 ? 0 : topic.first_added_partition;
     read_names.insert(topic.topic_name);
   }
   for (const auto& topic : value->initializing_topics) {
@@ -133,7 +133,7 @@ void ShareGroup::apply_state(const ShareRecord::StateMetadata& value) {
     for (const std::int32_t index : topic.partitions) {
       if (!shared.initialized.contains(index)) shared.initializing.insert(index);
     }
-    if (topic.first_added_partition >= 0) {
+    if (topic.first_added_partition != -1) {
       shared.first_added = topic.first_added_partition;
     } else if (!read_names.contains(topic.topic_name) && !shared.initializing.empty()) {
       shared.first_added = std::clamp(*shared.initializing.rbegin(), 0, INT32_MAX - 1) + 1;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/group/limits.h"
+#include "broker/group/share/awaited_topics.h"
 #include "common/base/backoff.h"
 #include "common/base/check.h"
 #include "common/base/mutant.h"
@@ -53,7 +54,7 @@ ShareStateWork plan_state_change(const StateChange& change, const Topics& topics
     const TopicShape topic = *find_by_id(topics, subscribe->topic_id);
     add_topic(shared, topic);
     SharedTopic& known = shared.at(topic.id);
-    if (subscribe->reads_existing) known.first_added = 0;
+    if (subscribe->reads_existing && known.first_added > 0) known.first_added = ~known.first_added;
     for (std::int32_t i = 0; i < topic.partitions; ++i)
       work.to_initialize[{topic.id, i}] = known.start_of(i);
   } else if (const auto* reset = std::get_if<ResetShareOffsets>(&change)) {
@@ -198,6 +199,7 @@ bool ShareStateRules::must_stay_empty(std::string_view group_id) const {
 SharedTopics ShareStateRules::current_topics(const ShareGroup& group, const Topics& topics) const {
   SharedTopics next = group.shared_topics;
   drop_missing(next, topics);
+  drop_unawaited(next, group);
   SharedTopicsBudget budget(next, group.id, config_.batch_bytes_max);
   for (const TopicShape& topic : find_grown(next, topics)) {
     if (budget.reserve(topic)) add_growth(next, topic);
@@ -213,10 +215,13 @@ void ShareStateRules::on_heartbeat(ShareGroup& group, bool has_other_topics,
     group.topics_version_seen = topics.version();
     SharedTopics next = current_topics(group, topics);
     SharedTopicsBudget budget(next, group.id, config_.batch_bytes_max);
+    std::vector<std::string_view> missing;
     for (const std::string_view name : group.subscribed_topics()) {
       const auto topic = topics.find(name);
       if (topic && budget.reserve(*topic)) add_topic(next, *topic);
+      if (!topic) missing.push_back(name);
     }
+    add_awaited(next, missing, budget);
     store_shared_topics(group, next, turn, records);
   }
   log_.append_in_parts(group, std::move(records), turn);

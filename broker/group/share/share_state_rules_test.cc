@@ -246,7 +246,28 @@ TEST(ShareState, RemembersToReadExistingRecords) {
   bench.restart();
   bench.pass(0s);
   bench.finish_order();
-  EXPECT_EQ(bench.states.at(bench.at("t", 2)).start, 0);
+  EXPECT_EQ(bench.states.at(bench.at("t", 3)).start, -2);
+  bench.topics->set("t", 5);
+  bench.change(SubscribeShareGroup{"g", bench.at("t", 0).topic_id, /*reads_existing=*/true});
+  EXPECT_EQ(bench.states.at(bench.at("t", 4)).start, 0) << "An added partition counts removals.";
+}
+
+// Goal: a topic that is created while a member subscribes to its name is read from its start, also
+// after a move of the coordinator. One that is created after the member has left is not.
+TEST(ShareState, ReadsAnAwaitedTopicFromItsStart) {
+  for (const bool stays : {true, false}) {
+    ShareBench bench;
+    resize_queue(bench, 0);
+    bench.join_and_settle("a", {"s", "t"});
+    if (!stays) bench.leave("a");
+    bench.restart();
+    resize_queue(bench, 2);
+    bench.finish_orders();
+    EXPECT_EQ(bench.states.size(), stays ? 2U : 0U);
+    bench.join_and_settle("a");
+    EXPECT_EQ(bench.states.at(bench.at("t", 1)).start, stays ? 0 : kNoStartOffset);
+    EXPECT_EQ(bench.shares()->shared_topics.size(), 1U);
+  }
 }
 
 // Goal: the record of an earlier feature version still tells a first use from growth.

@@ -10,6 +10,8 @@ namespace {
 
 // This covers the headers of the batch and the record, and a member ID in the key of an assignment.
 constexpr std::size_t kSharedRecordOverheadBytes = 512;
+// As in ListOffsets, this stands for the start of the log, which only the leader knows.
+constexpr std::int64_t kEarliestStartOffset = -2;
 
 // A topic may be in two lists of the record, each time with its ID, its name and some lengths.
 std::size_t shared_topic_bytes(std::string_view name) { return 2 * (name.size() + 32); }
@@ -17,6 +19,7 @@ std::size_t shared_topic_bytes(std::string_view name) { return 2 * (name.size() 
 }  // namespace
 
 std::int64_t SharedTopic::start_of(std::int32_t index) const {
+  if (index < ~first_added && !initialized.contains(index)) return kEarliestStartOffset;
   const bool is_added = index >= first_added && !MUTANT("share-group-skips-added-partitions");
   return is_added || initialized.contains(index) ? kRestoredStartOffset : kNoStartOffset;
 }
@@ -92,7 +95,7 @@ std::vector<TopicShape> find_grown(const SharedTopics& shared, const Topics& top
 
 void add_growth(SharedTopics& shared, const TopicShape& topic) {
   const auto known = shared.try_emplace(topic.id, SharedTopic{.name = topic.name}).first;
-  for (std::int32_t i = known->second.first_added; i < topic.partitions; ++i)
+  for (std::int32_t i = std::max(known->second.first_added, 0); i < topic.partitions; ++i)
     add_partition(shared, topic, i);
 }
 

@@ -98,6 +98,7 @@ struct Acquired {
 struct Deferred {
   Span span;
   std::int32_t delay_ms = 0;
+  std::int32_t passed_ms = 0;  // This much of the delay is over already.
 };
 
 }  // namespace broker::share

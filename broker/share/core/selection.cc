@@ -69,7 +69,8 @@ bool Selection::choose_in(const RecordRun& run, const LogBatch& batch) {
   if (used >= locks_max || room <= 0) return false;
   const Span added{start, start + std::min(room, run.span.end - start)};
   added_count_ += added.size();
-  if (delay_ms > 0) deferred_.push_back({added, delay_ms});
+  const std::int32_t whole_ms = std::min(run.delay_ms, window_.config().delivery_delay_max_ms);
+  if (delay_ms > 0) deferred_.push_back({added, delay_ms, whole_ms - delay_ms});
   return (delay_ms > 0 || take(added, 0, batch)) && added.end == run.span.end;
 }
 

@@ -122,18 +122,19 @@ std::optional<base::Offset> Window::next_offset() const {
   return end();
 }
 
+std::optional<base::Offset> Window::next_offset_from(base::Offset from) const {
+  for (const Range& range : ranges_.from(from)) {
+    if (range.is_ready()) return std::max(from, range.span.start);
+  }
+  return is_full() || end() < from ? std::nullopt : std::optional(end());
+}
+
 std::optional<base::Instant> Window::last_lock_end(const Holder& holder) const {
   std::optional<base::Instant> last;
   for (const Range& range : ranges_.all()) {
     if (is_held_by(range, holder) && !range.is_unsent && last < range.until) last = range.until;
   }
   return last;
-}
-
-void Window::configure(ConfigPtr config) {
-  config_ = std::move(config);
-  limit_first_delays();
-  give_up_exhausted();
 }
 
 // The last delivery of such records was under an earlier leader, or the limit was lowered.
@@ -354,7 +355,7 @@ void Window::remove_below(base::Offset log_start) {
 void Window::defer(std::span<const Deferred> records, Now now) {
   for (const Deferred& each : records) {
     for (Range& range : ranges_.isolate(each.span)) {
-      range.duration_ms = each.delay_ms;
+      range.duration_ms = each.passed_ms + each.delay_ms;
       delay(range, now, each.delay_ms);
     }
   }

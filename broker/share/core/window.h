@@ -54,6 +54,8 @@ class Window {
   bool is_full() const { return used() >= config_->record_locks_max; }
   // Returns the lowest offset that may be acquired, if the log has it.
   std::optional<base::Offset> next_offset() const;
+  // Does the same for the offsets from `from` on. The window never leaves out new records.
+  std::optional<base::Offset> next_offset_from(base::Offset from) const;
   // Returns the lowest unfinished offset that its producer does not delay, or the end.
   base::Offset oldest_offset() const;
   // Returns how many offsets remove_below() has archived, also under earlier leaders.
@@ -61,7 +63,7 @@ class Window {
   // Returns when the latest lock of the holder ends, or nothing if it has no lock.
   std::optional<base::Instant> last_lock_end(const Holder& holder) const;
 
-  void configure(ConfigPtr config);
+  void configure(ConfigPtr config, Now now);
   // Ends the locks and delays that are due.
   void advance(Now now);
 

@@ -61,6 +61,18 @@ void Window::restore(const share_state::StateBatch& batch, Now now) {
   }
 }
 
+void Window::configure(ConfigPtr config, Now now) {
+  config_ = std::move(config);
+  // The feature version may have risen since these locks were taken.
+  for (Range& range : ranges_.all()) {
+    if (range.holder && !range.is_unsent && !range.has_stored_lock() && range.until > now.instant)
+      store_lock(range, now,
+                 std::chrono::ceil<std::chrono::milliseconds>(range.until - now.instant));
+  }
+  limit_first_delays();
+  give_up_exhausted();
+}
+
 void Window::limit_first_delays() {
   for (Range& range : ranges_.all()) {
     if (!range.is_delayed() || range.delivery_count > 0 ||

@@ -51,11 +51,41 @@ TEST_F(WindowStorage, ShortensFirstDelaysToTheirLimit) {
   change_leader();
   EXPECT_EQ(window->ranges().next_deadline(), now.instant + 1min);
   config.delivery_delay_max_ms = 0;
-  window->configure(std::make_shared<config::ShareGroupConfig>(config));
+  window->configure(std::make_shared<config::ShareGroupConfig>(config), now);
   EXPECT_EQ(window->ranges().next_deadline(), now.instant);
   config.delivery_delay_max_ms = 3'600'000;
   change_leader();
   EXPECT_EQ(fetch(ann), "0-0x1");
+}
+
+// Goal: a lower limit counts from the record's timestamp, and not from when the leader read it.
+TEST_F(WindowStorage, ShortensADelayFromItsTimestamp) {
+  config.delivery_delay_max_ms = 9000;
+  load();
+  const RecordRun runs[] = {{span_of(0, 1), 8000, now.wall_ms - 5000}};
+  append(0, 1);
+  log.back().runs = runs;
+  EXPECT_EQ(fetch(ann), "");
+  config.delivery_delay_max_ms = 6000;
+  change_leader();
+  EXPECT_EQ(window->ranges().next_deadline(), now.instant + 1s);
+}
+
+// Goal: the rest of a lock from before the feature version is stored when that is finalized.
+TEST_F(WindowStorage, StoresEarlierLocksAtFinalization) {
+  config.stores_locks = false;
+  load();
+  append(0, 2);
+  asked.lock = 5h;
+  fetch(worker, 1);
+  fetch(ann);
+  pass(1h);
+  config.stores_locks = true;
+  window->configure(std::make_shared<config::ShareGroupConfig>(config), now);
+  change_leader();
+  EXPECT_EQ(window->ranges().next_deadline(), now.instant + 4h);
+  EXPECT_EQ(fetch(bob), "1-1x2");
+  EXPECT_EQ(acknowledge(worker, 0, 0, {kAccept}), ErrorCode::kNone);
 }
 
 // Goal: neither a response that never left nor a wrong clock hides a record for long.

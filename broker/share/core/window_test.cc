@@ -66,7 +66,7 @@ TEST_F(WindowTest, ExpiresAndRenewsLocks) {
   EXPECT_EQ(acknowledge(ann, 0, 0, {kAccept}), ErrorCode::kInvalidRecordState);
   EXPECT_EQ(fetch(bob), "0-0x2");
   config.renew_enabled = false;
-  window->configure(std::make_shared<config::ShareGroupConfig>(config));
+  window->configure(std::make_shared<config::ShareGroupConfig>(config), now);
   EXPECT_EQ(acknowledge(ann, 1, 1, {kRenew}), ErrorCode::kInvalidRecordState);
   EXPECT_EQ(stats.locks_expired.value(), 1u);
 }

@@ -35,7 +35,8 @@ GroupReport gather_group(Context& context, const std::string& name,
   report.windows = cluster.run(admin::describe_share_windows(cluster.client(), group));
   report.dead_letters = cluster.run(admin::summarize_dead_letters(cluster.client(), name));
   if (!report.windows.errors.empty()) {
-    context.remark("warning: some records in flight are not shown: " +
+    const bool has_all = report.windows.partitions.size() >= group.partitions.size();
+    context.remark((has_all ? "warning: " : "warning: some records in flight are not shown: ") +
                    report.windows.errors.front().what);
   } else if (options.in_flight && report.windows.partitions.empty() && !group.partitions.empty()) {
     context.remark("warning: only Moldau brokers report records in flight");

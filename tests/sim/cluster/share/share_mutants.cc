@@ -2,8 +2,8 @@
 #include "tests/sim/gtest_mutants.h"
 
 int main(int argc, char** argv) {
-  constexpr const char* kMutants[] = {"share-group-forgets-deleted-topics",
-                                      "share-last-delivery-not-alone", "share-removal-not-counted",
-                                      "share-renews-finished"};
+  constexpr const char* kMutants[] = {
+      "share-group-forgets-deleted-topics", "share-group-skips-awaited-topics",
+      "share-last-delivery-not-alone", "share-removal-not-counted", "share-renews-finished"};
   return sim::try_mutants(kMutants, argc, argv);
 }
