@@ -98,7 +98,7 @@ def abort_after_a_promotion(sites: Sites) -> None:
     link.run("promote", "--yes")
     write(b, ["orders"], 2)
     delete_all(sites, b, "orders")
-    equal((committed(b, "billing", "orders")[0][0], losses(sites, b)), (8, []), "an exactly copied offset, and the losses")
+    equal((committed(b, "billing", "orders")[0][0], losses(sites, b)), (8, []), "the offset and the losses")
 
 
 def fail_over_behind_retention(sites: Sites) -> None:

@@ -2,11 +2,13 @@
 
 import functools
 import json
+import os
 import shutil
 from typing import Any
 
 from confluent_kafka import Producer
 
+from client.storage import SmallDisk
 from harness.checks import check, equal
 from harness.link import TIMEOUT, Sites, batches, end_offsets, offsets
 from harness.process import start_together
@@ -165,10 +167,32 @@ def pause_beyond_tombstones(sites: Sites) -> None:
     await_problems(link, {"table-0": "missed-tombstones"})
 
 
+def free_a_full_disk(sites: Sites) -> None:
+    source, target = sites.new_moldau(), sites.new_cluster(1, 1)
+    logs = target.brokers[0].logs
+    disk = SmallDisk(f"{logs}-small", 48, 0)
+    try:
+        os.symlink(disk.folder, logs)
+        start_together([source, *target.members()])
+        a = source.bootstrap
+        create_topic(sites, a, "large", 1, "segment.bytes=4194304")
+        link = mirror_all(sites, a, target.bootstrap)
+        producer = Producer({"bootstrap.servers": a})
+        for _ in range(550):
+            producer.produce("large", bytes(100_000))
+        equal(producer.flush(TIMEOUT), 0, "the unwritten records")
+        await_problems(link, {"large-0": "storage"})
+        sites.commands(a).run("topic", "delete-records", "large", "--before", "300", "--yes")
+        link.await_same_logs(a, ["large"])
+    finally:
+        disk.unmount()
+
+
 def run_retention(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {"retention: a mirror skips deleted records, and names a loss": skip_deleted_records})
     run_tests(suite, sites, {
         "retention: the same from Apache Kafka": functools.partial(skip_deleted_records, from_kafka=True),
         "retention: a first copy that is overtaken goes on": copy_at_the_retention_limit,
         "retention: a mirror keeps records that the source has lost": keep_the_only_copy,
+        "retention: the source's deletions free a full disk": free_a_full_disk,
         "retention: a pause outlasts short-lived tombstones": pause_beyond_tombstones}, long=True)

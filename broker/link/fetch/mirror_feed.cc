@@ -49,7 +49,6 @@ std::optional<Followed> MirrorFeed::check_branch(const LeaderAnswer& answer) {
     if (ours.last_fetched_epoch != theirs) return stop_for({.kind = FeedStop::Kind::kLacksLast});
     looks_back_ = false;
     // In a fetch session, no further answer comes until the source has news.
-    source_start_.store(answer.log_start.value());
     has_agreed_.store(true, std::memory_order_release);
     return fetch_again;
   }
@@ -113,6 +112,7 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   const auto ended = pass_gap(own);
   if (!ended) return stop_for(ended.error());
   if (!ended->empty()) own.records = *ended;
+  source_start_.store(answer.log_start.value());
   own.log_start = std::min(answer.log_start, options_.start_max);
   own.leader_epoch = options_.leader_epoch;
   Followed followed = options_.partition->mirror.take_from_source(own);

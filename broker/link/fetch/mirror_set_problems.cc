@@ -69,6 +69,7 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
       return halt(at, Reported::INVALID_BATCH,
                   "The source's records cannot be copied: " + stop.why + ".");
     case FeedStop::Kind::kStorage:
+      follow_start(item);  // Only the source's deletions can free a full disk.
       return halt(at, Reported::STORAGE, "The records cannot be written: " + stop.why + ".");
     case FeedStop::Kind::kStale:
       return retry(at, Reported::UNAVAILABLE,
