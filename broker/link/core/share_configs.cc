@@ -12,6 +12,7 @@ namespace {
 constexpr std::string_view kLettersPrefix = "errors.deadletterqueue.";
 constexpr std::string_view kLettersTopicKey = "errors.deadletterqueue.topic.name";
 constexpr std::string_view kLettersPrincipalKey = "moldau.share.dead.letter.principal";
+constexpr std::string_view kCopiesPrincipalKey = "moldau.share.dead.letter.copy.principal";
 
 std::string value_or_empty(const meta::Configs& configs, std::string_view key) {
   const auto found = configs.find(key);
@@ -38,7 +39,9 @@ ShareConfigPlan plan_share_configs(const meta::Link& link, const meta::Image& im
   ShareConfigPlan plan;
   meta::Configs letters;
   for (const auto& [key, value] : source) {
-    if (key == kLettersPrincipalKey || value_or_empty(here, key) == value) continue;
+    if (key == kLettersPrincipalKey || key == kCopiesPrincipalKey ||
+        value_or_empty(here, key) == value)
+      continue;
     const bool is_of_letters = key.starts_with(kLettersPrefix);
     if (here.contains(key) ||
         (is_of_letters && !may_copy_dead_letters(link, image, source, here))) {
@@ -48,8 +51,10 @@ ShareConfigPlan plan_share_configs(const meta::Link& link, const meta::Image& im
     }
   }
   if (letters.empty()) return plan;
-  if (const auto principal = source.find(kLettersPrincipalKey); principal != source.end())
-    letters.insert(*principal);
+  for (const std::string_view key : {kLettersPrincipalKey, kCopiesPrincipalKey}) {
+    if (const auto principal = source.find(key); principal != source.end())
+      letters.insert(*principal);
+  }
   plan.changes.push_back(std::move(letters));
   return plan;
 }

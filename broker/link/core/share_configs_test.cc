@@ -23,7 +23,8 @@ TEST(LinkShareConfigs, GiveDeadLettersNoFurtherRights) {
   TestLinkImage here;
   const meta::Configs source{{"errors.deadletterqueue.topic.name", "dlq.a"},
                              {"errors.deadletterqueue.copy.record.enable", "true"},
-                             {"moldau.share.dead.letter.principal", "User:a"}};
+                             {"moldau.share.dead.letter.principal", "User:a"},
+                             {"moldau.share.dead.letter.copy.principal", "User:c"}};
   const auto changes = [&](const meta::Configs& ours) {
     return plan_share_configs(here.link, *here.image, source, ours).changes;
   };
