@@ -192,8 +192,8 @@ void raise_to_log_start(Node& node, const Asked& asked, std::int64_t start,
   // A group that had lost its place before the copy began behaves as it did at the source.
   const meta::Mirror& mirror = *image->topic(held.at.topic)->mirror;
   const auto index = static_cast<std::size_t>(held.at.partition);
-  if (mirror.created_ms > 0 && index < mirror.first_offsets.size() &&
-      held.offset < mirror.first_offsets[index])
+  if (held.leader_epoch != kHeldOffsetEpoch && mirror.created_ms > 0 &&
+      index < mirror.first_offsets.size() && held.offset < mirror.first_offsets[index])
     return;
   held.offset = start;
   held.leader_epoch = -1;
