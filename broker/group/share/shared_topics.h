@@ -25,6 +25,7 @@ struct SharedTopic {
   bool is_deleting = false;
   // The partitions from this one on are younger than the group's use of the topic's name. All their
   // records are meant for the group, so share.auto.offset.reset does not apply to them.
+  // It is the bitwise complement of that number if the group has asked for the existing records.
   std::int32_t first_added = 0;
 
   bool has(std::int32_t index) const {
