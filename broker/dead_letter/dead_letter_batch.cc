@@ -135,7 +135,7 @@ class DeadLetterBuilder {
   void add_bare_until(base::Offset end) {
     while (!is_done() && next_ < end) add({});
   }
-  // `aborted` is null for a batch that is not below the last stable offset.
+  // `aborted` is null if the batch's transaction may still be open.
   void add_from(const record::BatchView& batch, const std::vector<AbortedTxn>* aborted) {
     if (batch.is_control()) return add_bare_until(batch.next_offset());
     const std::string_view outcome = aborted_header(batch, aborted);
@@ -248,6 +248,26 @@ class DeadLetterBuilder {
   bool is_full_ = false;
 };
 
+// Another producer's open transaction may hold the last stable offset below a finished one. Returns
+// nothing unless the batch's own transaction has ended.
+std::optional<std::vector<AbortedTxn>> aborts_if_decided(Partition& source,
+                                                         const record::BatchView& batch) {
+  std::optional<std::vector<AbortedTxn>> aborts;
+  if (!batch.is_transactional()) return aborts;
+  source.try_log([&](Log& log) {
+    const ProducerEntry* producer = log.producers().find(batch.producer_id());
+    const base::Offset from = batch.base_offset();
+    if (producer == nullptr || from < log.local_start_offset() ||
+        producer->current_txn_first_offset.value_or(log.end_offset()) <= from) {
+      return false;
+    }
+    if (auto found = log.aborted_transactions(from, batch.next_offset()))
+      aborts = std::move(*found);
+    return true;
+  });
+  return aborts;
+}
+
 // Reads once at the builder's next offset, and adds at least that one unless the batch is full.
 std::expected<void, std::string> add_originals(
     Partition& source, const std::optional<DeadLetterBatch::Originals>& remote,
@@ -282,7 +302,8 @@ std::expected<void, std::string> add_originals(
     for (auto batch = batches.next(); batch && !builder.is_done(); batch = batches.next()) {
       if (batch->last_offset() < builder.next()) continue;
       if (!batch->crc_ok()) return std::unexpected("a batch is damaged");
-      builder.add_from(*batch, is_stable ? &aborted : nullptr);
+      const auto own = is_stable ? std::nullopt : aborts_if_decided(source, *batch);
+      builder.add_from(*batch, is_stable ? &aborted : own ? &*own : nullptr);
     }
   } else if (answer.error == wire::ErrorCode::kNone && from < source.bounds().end &&
              from >= answer.high_watermark) {

@@ -31,6 +31,8 @@ class Redrive {
     std::optional<std::int64_t> limit;  // It ends after so many dead letters.
     // It skips the copies that do not say whether their original was aborted, if that is gone.
     bool skips_unverified = false;
+    // The user vouches that the transactions that were open during a copy have been committed.
+    bool sends_undecided = false;
     // The user vouches that a link or a restore has copied a topic from one of these.
     std::vector<base::Uuid> former_topic_ids;
   };

@@ -82,6 +82,19 @@ def aborted_records(stack: Stack, copies: bool) -> None:
     equal((said.count("belongs to an aborted transaction"), said.count("was undecided")), (1, 1) if copies else (2, 0),
           "the warnings of the redrive")
     equal(topic.values(), ["commit"] * (1 if copies else 2), "the committed records")
+    if copies:
+        redrive("--from=beginning", "--send-undecided")
+        equal(topic.values(), ["commit", "commit", "open"], "the records with the option")
+
+
+def overlapping_transactions(stack: Stack) -> None:
+    topic, queue, letters = queue_with_letters(stack, "letters-overlapping", True)
+    other = TRANSACTIONS.replace('id": sys.argv[2]', 'id": "letters-other"')
+    run_script(deps.python(), other, stack.node.bootstrap, topic.name, "open")
+    run_script(deps.python(), TRANSACTIONS, stack.node.bootstrap, topic.name, "commit", "abort", "open")
+    queue.settle("reject", *queue.take(4))
+    equal([headers_of(letter)["__dlq.moldau.aborted"] for letter in await_letters(letters, 4)],
+          ["undecided", "false", "true", "undecided"], "the outcomes behind an open transaction")
 
 
 def unverified_copies(stack: Stack) -> None:
@@ -206,6 +219,7 @@ def run_dead_letters(suite: Suite, stack: Stack) -> None:
     suite.run("dead letters: a copy has the reason, the headers and a large value", lambda: whole_copies(stack))
     suite.run("dead letters: aborted originals are not redriven", lambda: aborted_records(stack, False))
     suite.run("dead letters: aborted copies are not redriven", lambda: aborted_records(stack, True))
+    suite.run("dead letters: an open transaction hides no other outcome", lambda: overlapping_transactions(stack))
     suite.run("dead letters: copies without an outcome can be skipped", lambda: unverified_copies(stack))
     suite.run("dead letters: originals are recognized in a copy of their topic", lambda: copied_topic(stack))
     suite.run("dead letters: a redrive that must be repeated sends nothing", lambda: refused_redrive(stack))

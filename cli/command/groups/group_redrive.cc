@@ -168,6 +168,8 @@ void add_redrive_command(CLI::App& group, Context& context) {
       ->type_name("TOPIC");
   command->add_flag("--skip-unverified", options->how.skips_unverified,
                     "Skip the copies that may be from aborted transactions");
+  command->add_flag("--send-undecided", options->how.sends_undecided,
+                    "Send the copies that were made while their transaction was open");
   const auto add_ids = [options](const std::vector<std::string>& texts) {
     for (const std::string& text : texts) {
       const auto id = base::Uuid::parse(text);
