@@ -170,6 +170,7 @@ def seek_workers(sites: Sites, bootstrap: str, offset: int) -> None:
 def move_a_queue(from_kafka: bool, sites: Sites) -> None:
     source, target = start_sites(sites, from_kafka)
     a, b = source.bootstrap, target.bootstrap
+    sites.commands(a).run("config", "set", "group", "unused", "share.auto.offset.reset=earliest")
     seek_workers(sites, a, 7)
     link = mirror_all(sites, a, b)
     await_caught_up(link)
@@ -183,6 +184,7 @@ def move_a_queue(from_kafka: bool, sites: Sites) -> None:
     link.run("resume")
     link.run("promote", "--yes")
     link.run("verify")
+    check("earliest" in sites.commands(b).run("config", "get", "group", "unused"), "an unused group has no configs")
     # Apache Kafka stores a new start offset only with the next acknowledgement.
     jobs = [*(f"0:{offset}" for offset in range(2 if from_kafka else 5, 8)), "1:0", "1:1"]
     equal(work(sites, b, len(jobs)), jobs, "the jobs here")

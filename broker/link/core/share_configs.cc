@@ -1,5 +1,6 @@
 #include "broker/link/core/share_configs.h"
 
+#include <algorithm>
 #include <string_view>
 #include <utility>
 
@@ -14,6 +15,10 @@ constexpr std::string_view kLettersTopicKey = "errors.deadletterqueue.topic.name
 constexpr std::string_view kLettersPrincipalKey = "moldau.share.dead.letter.principal";
 constexpr std::string_view kCopiesPrincipalKey = "moldau.share.dead.letter.copy.principal";
 
+bool is_principal_key(std::string_view key) {
+  return key == kLettersPrincipalKey || key == kCopiesPrincipalKey;
+}
+
 std::string value_or_empty(const meta::Configs& configs, std::string_view key) {
   const auto found = configs.find(key);
   return found == configs.end() ? "" : found->second;
@@ -27,9 +32,12 @@ bool may_copy_dead_letters(const meta::Link& link, const meta::Image& image,
   const meta::Topic* topic = image.topic(name);
   if (name.empty() || !(topic ? is_topic_of(link, topic) : meta::follows_topic(link, name)))
     return false;
-  return !here.contains(kLettersTopicKey) || (value_or_empty(here, kLettersTopicKey) == name &&
-                                              value_or_empty(here, kLettersPrincipalKey) ==
-                                                  value_or_empty(source, kLettersPrincipalKey));
+  // Naming a topic would remove the user who has enabled copies here.
+  if (!here.contains(kLettersTopicKey))
+    return std::ranges::none_of(
+        here, [](const auto& each) { return each.first.starts_with(kLettersPrefix); });
+  return value_or_empty(here, kLettersTopicKey) == name &&
+         value_or_empty(here, kLettersPrincipalKey) == value_or_empty(source, kLettersPrincipalKey);
 }
 
 }  // namespace
@@ -39,9 +47,7 @@ ShareConfigPlan plan_share_configs(const meta::Link& link, const meta::Image& im
   ShareConfigPlan plan;
   meta::Configs letters;
   for (const auto& [key, value] : source) {
-    if (key == kLettersPrincipalKey || key == kCopiesPrincipalKey ||
-        value_or_empty(here, key) == value)
-      continue;
+    if (is_principal_key(key) || value_or_empty(here, key) == value) continue;
     const bool is_of_letters = key.starts_with(kLettersPrefix);
     if (here.contains(key) ||
         (is_of_letters && !may_copy_dead_letters(link, image, source, here))) {
@@ -49,6 +55,14 @@ ShareConfigPlan plan_share_configs(const meta::Link& link, const meta::Image& im
     } else {
       (is_of_letters ? letters : plan.changes.emplace_back()).emplace(key, value);
     }
+  }
+  // The source may have deleted a config since it was copied, or restricted its dead letters.
+  for (const auto& [key, value] : here) {
+    if (!source.contains(key) && !is_principal_key(key)) plan.differing_keys.push_back(key);
+  }
+  for (const auto& [key, value] : source) {
+    if (letters.empty() && is_principal_key(key) && value_or_empty(here, key) != value)
+      plan.differing_keys.push_back(key);
   }
   if (letters.empty()) return plan;
   for (const std::string_view key : {kLettersPrincipalKey, kCopiesPrincipalKey}) {

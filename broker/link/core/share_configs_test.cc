@@ -18,6 +18,15 @@ TEST(LinkShareConfigs, AreCopiedUnlessTheyAreSetHere) {
   EXPECT_THAT(plan.differing_keys, testing::ElementsAre("d"));
 }
 
+// Goal: what the source has deleted or restricted since the copy is named.
+TEST(LinkShareConfigs, NameWhatTheSourceHasWithdrawn) {
+  const TestLinkImage here;
+  const std::string user = "moldau.share.dead.letter.principal";
+  const auto plan = plan_share_configs(here.link, *here.image, {{user, "User:a"}},
+                                       {{user, "unrestricted"}, {"a", "1"}});
+  EXPECT_THAT(plan.differing_keys, testing::ElementsAre("a", user));
+}
+
 // Goal: dead letters keep their user, and never go to a topic that belongs to this cluster.
 TEST(LinkShareConfigs, GiveDeadLettersNoFurtherRights) {
   TestLinkImage here;
@@ -32,6 +41,7 @@ TEST(LinkShareConfigs, GiveDeadLettersNoFurtherRights) {
   EXPECT_TRUE(changes({{"errors.deadletterqueue.topic.name", "dlq.a"},
                        {"moldau.share.dead.letter.principal", "User:b"}})
                   .empty());
+  EXPECT_TRUE(changes({{"errors.deadletterqueue.copy.record.enable", "true"}}).empty());
   here.add_topic("dlq.a", std::nullopt);
   EXPECT_TRUE(changes({}).empty());
 }

@@ -1,6 +1,7 @@
 // Sends the conditional commits that a pass of GroupSync has decided on.
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <utility>
 
 #include "broker/group/offsets/conditional_commit.h"
@@ -8,6 +9,7 @@
 #include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/share_offsets.h"
 #include "common/admin/requests.h"
+#include "common/meta/link_pattern.h"
 #include "common/wire/msg/offset_commit_request.h"
 #include "common/wire/msg/offset_commit_response.h"
 
@@ -99,9 +101,39 @@ io::Task<void> GroupSync::copy_configs(Pass& pass, Group& group) {
     const auto done = co_await set_share_configs(host_.local(), name, change);
     if (!done) on_error(change.begin()->first, done.error());
   }
-  for (const std::string& key : plan.differing_keys)
-    pass.skip(name + "/" + key, "Only the source has the value " + theirs->at(key) + ".",
+  for (const std::string& key : plan.differing_keys) {
+    pass.skip(name + "/" + key,
+              theirs->contains(key) ? "Only the source has the value " + theirs->at(key) + "."
+                                    : "The source does not have it.",
               "group-config");
+  }
+}
+
+// A queue whose workers have not run yet is in no list of groups, and needs its configs too.
+io::Task<void> GroupSync::copy_configs_of_unused_groups(Pass& pass) {
+  // The permission is optional, and a source logs each denial.
+  constexpr std::chrono::minutes kPauseAfterRefusal{5};
+  if (pass.link.groups.empty() || pass.began < list_configured_at_) co_return;
+  auto names = co_await list_configured_groups(host_.source());
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  if (!names && names.error().retriable) pass.on_source_error(names.error());
+  if (!names && !names.error().retriable) list_configured_at_ = pass.began + kPauseAfterRefusal;
+  if (!names || image == nullptr || !image->has_share_groups()) co_return;
+  std::erase_if(*names, [&](const std::string& name) {
+    const admin::ListedGroup* theirs = find_listed(pass.source_groups, name);
+    return !meta::follows_group(pass.link, name) ||
+           find_listed(pass.local_groups, name) != nullptr ||
+           (theirs != nullptr && !is_share_group(*theirs));
+  });
+  std::ranges::partition(*names,
+                         [&](const auto& name) { return image->group_configs(name).empty(); });
+  std::vector<Group> groups(std::min<std::size_t>(names->size(), kGroupsPerStepMax));
+  std::vector<io::Task<void>> tasks;
+  for (Group& group : groups) {
+    group = {.status = {.name = (*names)[tasks.size()]}, .here = GroupOffsets()};
+    tasks.push_back(copy_configs(pass, group));
+  }
+  co_await admin::run_all(std::move(tasks));
 }
 
 // This has no condition. If a worker without membership comes in between, it repeats some records.

@@ -133,6 +133,7 @@ class GroupSync {
   io::Task<void> commit(Pass& pass, std::vector<Group>& groups);
   io::Task<void> commit_share_starts(Pass& pass, Group& group, bool are_own);
   io::Task<void> copy_configs(Pass& pass, Group& group);
+  io::Task<void> copy_configs_of_unused_groups(Pass& pass);
   io::Task<void> count_members(Pass& pass);
   void finish(Pass& pass);
 
@@ -151,6 +152,7 @@ class GroupSync {
   // A topic stays here until a pass has lowered its offsets, after the takeover's resync.
   std::map<std::string, Dropped, std::less<>> dropped_from_;
   std::optional<base::Instant> members_counted_at_;
+  base::Instant list_configured_at_{};
   GroupReport report_;
 };
 

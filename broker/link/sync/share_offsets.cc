@@ -12,6 +12,8 @@
 #include "common/wire/msg/describe_configs_response.h"
 #include "common/wire/msg/incremental_alter_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_response.h"
+#include "common/wire/msg/list_config_resources_request.h"
+#include "common/wire/msg/list_config_resources_response.h"
 
 namespace broker {
 
@@ -35,6 +37,20 @@ io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t
       CO_RETURN_IF_ERROR(admin::accepted(subject, each.error_code, each.error_message));
   }
   co_return client::Try<void>();
+}
+
+io::Task<client::Try<std::vector<std::string>>> list_configured_groups(client::Client& source) {
+  wire::ListConfigResourcesRequest request{
+      .resource_types = {std::to_underlying(config::Resource::kGroup)}};
+  auto message = admin::message(client::Target::any(), std::move(request), {.min = 1, .max = 1});
+  const auto listed = admin::decode<wire::ListConfigResourcesResponse>(
+      co_await admin::send(source, std::move(message), source.deadline()));
+  std::vector<std::string> names;
+  if (!listed && listed.error().kind == client::Error::Kind::kUnsupported) co_return names;
+  if (!listed) co_return std::unexpected(listed.error());
+  CO_RETURN_IF_ERROR(admin::accepted("groups with configs", listed->error_code));
+  for (const auto& each : listed->config_resources) names.push_back(each.resource_name);
+  co_return names;
 }
 
 io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group) {

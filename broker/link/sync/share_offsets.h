@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "broker/link/sync/cluster_reads.h"
 
@@ -15,6 +16,8 @@ io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t
                                              std::string group, client::Positions starts,
                                              bool is_marked = true);
 
+// The list is empty if the source lacks the API.
+io::Task<client::Try<std::vector<std::string>>> list_configured_groups(client::Client& source);
 // Returns the configs that are set for the group, and an isolation level of read_committed even if
 // that is the default. The clients outlive these tasks.
 io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group);
