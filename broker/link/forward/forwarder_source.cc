@@ -38,7 +38,8 @@ ForwardAnswer answer_in_result(const client::ProduceAnswer* result) {
 // Returns the partition's leader, or why nothing may be sent to it.
 std::expected<std::int32_t, std::string> forwarding_leader_of(
     const wire::MetadataResponse::MetadataResponseTopic& topic, base::Uuid expected_id,
-    std::int32_t index) {
+    Partition& mirror) {
+  const std::int32_t index = mirror.index();
   if (topic.error_code != wire::ErrorCode::kNone)
     return std::unexpected(forward_answer_of(topic.error_code, "").reason);
   if (!expected_id.is_zero() && !topic.topic_id.is_zero() && topic.topic_id != expected_id)
@@ -52,6 +53,10 @@ std::expected<std::int32_t, std::string> forwarding_leader_of(
   }
   if (found == partitions.end() || found->leader_id < 0)
     return std::unexpected("the source's partition has no leader");
+  // A replaced leader lacks acknowledged batches, and would call the next one out of order.
+  if (found->leader_epoch >= 0 &&
+      base::LeaderEpoch(found->leader_epoch) < mirror.mirror.state().last_fetched_epoch)
+    return std::unexpected("a broker of the source has named a leader that was replaced");
   return found->leader_id;
 }
 
@@ -274,7 +279,7 @@ void Forwarder::on_leaders(const std::map<Key, RoutePtr>& routes,
       trouble = "the source's metadata leaves the topic out";
     } else {
       const auto leader =
-          forwarding_leader_of(*found->second, mirror->mirror->source_topic_id, key.second);
+          forwarding_leader_of(*found->second, mirror->mirror->source_topic_id, *route->partition);
       if (!leader) trouble = leader.error();
       route->leader = leader.value_or(-1);
     }

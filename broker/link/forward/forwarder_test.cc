@@ -92,6 +92,17 @@ TEST_F(Forwarding, RepeatsOnlyIdempotentBatchesAfterALostAnswer) {
   EXPECT_THAT(source_values(), ElementsAre("a", "b", "c"));
 }
 
+TEST_F(Forwarding, SendsNothingToALeaderThatIsOlderThanTheMirror) {
+  store_at_source(batch_of("a", 0));
+  mirror();
+  source[0].listed_epoch = 0;
+  const Result waiting = write("b", 1);
+  world.run_for(100ms);
+  EXPECT_THAT(source_values(), ElementsAre("a"));
+  source[0].listed_epoch = 1;
+  EXPECT_EQ(finish(waiting).error, Code::kNone);
+}
+
 TEST_F(Forwarding, LeavesASilentBrokerOnceAnotherLeads) {
   finish(write("a", 0));
   network.cut("mirror", "one");

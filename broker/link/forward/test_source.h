@@ -85,6 +85,7 @@ class ForwardingFixture : public testing::Test {
   using Result = std::shared_ptr<std::optional<ForwardResult>>;
   struct SourcePartition {
     std::int32_t leader = 1;
+    std::int32_t listed_epoch = 1;     // The batches have the epoch 1.
     std::vector<base::Bytes> batches;  // Each has one record.
     std::map<std::int64_t, std::map<std::int32_t, std::int64_t>> offsets_by_sequence;
     std::deque<Code>
@@ -183,7 +184,7 @@ class ForwardingFixture : public testing::Test {
   }
   void store_at_source(base::Bytes batch, std::size_t index = 0) {
     record::set_base_offset(batch, base::Offset(std::ssize(source[index].batches)));
-    record::set_leader_epoch(batch, base::LeaderEpoch(0));
+    record::set_leader_epoch(batch, base::LeaderEpoch(1));
     source[index].batches.push_back(std::move(batch));
   }
   Values source_values() const {
@@ -234,7 +235,9 @@ class ForwardingFixture : public testing::Test {
     response.topics = {{.name = "t", .topic_id = source_topic_id}};
     for (std::int32_t index = kPartitionCount - 1; index >= 0; --index) {
       response.topics[0].partitions.push_back(
-          {.partition_index = index, .leader_id = source[static_cast<std::size_t>(index)].leader});
+          {.partition_index = index,
+           .leader_id = source[static_cast<std::size_t>(index)].leader,
+           .leader_epoch = source[static_cast<std::size_t>(index)].listed_epoch});
     }
     return response;
   }
