@@ -71,7 +71,9 @@ def elect_uncleanly(link: Link, nodes: list[Kafka], source: str, cluster: Cluste
     nodes[2].start()
 
     def is_elected() -> bool:
-        admin.elect_leaders(ElectionType.UNCLEAN, [TopicPartition("risky", 0)]).result()
+        # The first client may still take the stopped broker for the controller.
+        fresh = AdminClient({"bootstrap.servers": nodes[0].bootstrap, **QUICK})
+        fresh.elect_leaders(ElectionType.UNCLEAN, [TopicPartition("risky", 0)]).result()
         return end_offsets(source, "risky") == [10]
 
     until("the unclean election", TIMEOUT, is_elected, retry_on=(Failed,))
@@ -129,7 +131,7 @@ def kill_the_mirrors_nodes(sites: Sites) -> None:
     transactor.await_more()
     written = transactor.stop()
     transactor.begin()
-    link.run("promote", "--yes")
+    link.run("promote", "--yes", "--abort-transactions")
     start_together([cluster.controllers[-1], cluster.brokers[-1]])
     moved.await_more()
     written += moved.stop() + write(target, ["payments"], 30, "after")

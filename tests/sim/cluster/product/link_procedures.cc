@@ -95,7 +95,9 @@ class Switchover {
       const auto status = attend();
       for (int i = 0; status && i < status->sync().skipped_size(); ++i) {
         const auto& skipped = status->sync().skipped(i);
-        if (skipped.kind().starts_with("group")) return skipped.name() + ": " + skipped.reason();
+        // The operator changes some configs in only one cluster, which the link merely names.
+        if (skipped.kind() == "group" || skipped.reason().contains("cannot be copied"))
+          return skipped.name() + ": " + skipped.reason();
       }
       const auto age_ms = status ? admin::groups_age_ms(*status) : std::nullopt;
       if (age_ms && std::chrono::milliseconds(*age_ms) < waited) return "";
