@@ -102,6 +102,7 @@ class Socket final : public io::Connection, public std::enable_shared_from_this<
   // The connection ends here and now; the peer hears of it after a delay.
   void end(const std::string& error);
   void forget_host() { host_ = nullptr; }
+  bool is_closed() const { return closed_; }
   void pump();
   void deliver();
 
@@ -348,7 +349,7 @@ void Host::accept(const io::Address& at, const io::Address& from, std::shared_pt
   state_->sockets.push_back(client);
   opened(socket);
   executor_.post([this, alive = alive_, at, socket] {
-    if (!*alive) return;
+    if (!*alive || socket->is_closed()) return;
     auto found = accepts_.find(at.to_string());
     auto handler = found == accepts_.end() ? nullptr : found->second(socket);
     if (!handler) return socket->end("");
