@@ -273,6 +273,7 @@ void Forwarder::on_leaders(const std::map<Key, RoutePtr>& routes,
     std::string trouble;
     route->looked_up_at = now();
     route->leader = -1;
+    if (route->partition == nullptr) continue;  // Its next write looks the leader up again.
     if (is_other_cluster) {
       trouble = "the source's address now belongs to another cluster";
     } else if (found == topics.end()) {
