@@ -12,7 +12,7 @@ constexpr std::string_view kBeforePrincipalHost = " from ";
 std::optional<DeadLetterPrincipal> DeadLetterPrincipal::of(const config::Overrides& group,
                                                            std::string_view key) {
   const auto found = group.find(key);
-  if (found == group.end() || found->second == kUnrestrictedPrincipal) return std::nullopt;
+  if (found == group.end() || found->second == config::kUnrestrictedPrincipal) return std::nullopt;
   const std::string& text = found->second;
   const std::size_t at = text.rfind(kBeforePrincipalHost);
   if (at == std::string::npos) return DeadLetterPrincipal{.principal = text};

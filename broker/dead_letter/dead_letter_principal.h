@@ -9,15 +9,10 @@
 
 #include "common/auth/permissions.h"
 #include "common/config/def.h"
+#include "common/config/share_group_config.h"
 #include "common/wire/error_code.h"
 
 namespace broker {
-
-// Only brokers and super users choose the values of these two configs.
-inline constexpr std::string_view kDeadLetterPrincipalConfig = "moldau.share.dead.letter.principal";
-inline constexpr std::string_view kCopyPrincipalConfig = "moldau.share.dead.letter.copy.principal";
-// This value stands for a super user.
-inline constexpr std::string_view kUnrestrictedPrincipal = "unrestricted";
 
 // What the broker is about to do in the user's name.
 struct DeadLetterAccess {
@@ -32,8 +27,8 @@ struct DeadLetterPrincipal {
 
   // Returns nothing if the dead letters were configured by somebody to whom no ACL applied, or
   // before feature version 11.
-  static std::optional<DeadLetterPrincipal> of(const config::Overrides& group,
-                                               std::string_view key = kDeadLetterPrincipalConfig);
+  static std::optional<DeadLetterPrincipal> of(
+      const config::Overrides& group, std::string_view key = config::kDeadLetterPrincipalKey);
   std::string to_string() const;
   // The error names the missing permission.
   wire::Error check(const auth::Permissions& permissions, const DeadLetterAccess& access) const;

@@ -10,7 +10,7 @@ namespace {
 TEST(DeadLetterPrincipal, SurvivesItsConfig) {
   const DeadLetterPrincipal user{"User:admin from 10.0.0.1", "::1"};
   const auto read =
-      DeadLetterPrincipal::of({{std::string(kDeadLetterPrincipalConfig), user.to_string()}});
+      DeadLetterPrincipal::of({{std::string(config::kDeadLetterPrincipalKey), user.to_string()}});
   EXPECT_EQ(read.value().principal, user.principal);
   EXPECT_EQ(read.value().host, user.host);
   EXPECT_FALSE(DeadLetterPrincipal::of({}));

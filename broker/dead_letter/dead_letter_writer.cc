@@ -200,11 +200,11 @@ wire::Error DeadLetterWriter::Delivery::authorize(const config::Overrides& group
   };
   const DeadLetterAccess writing{.topic = topic_, .creates_topic = creates_topic};
   const DeadLetterAccess copying{.topic = topic_, .copied_topic = order_->source->topic()};
-  const wire::Error denial = check(kDeadLetterPrincipalConfig, copying);
+  const wire::Error denial = check(config::kDeadLetterPrincipalKey, copying);
   may_read_ = denial.code == ErrorCode::kNone;
-  wire::Error error = check(kDeadLetterPrincipalConfig, writing);
+  wire::Error error = check(config::kDeadLetterPrincipalKey, writing);
   if (error.code != ErrorCode::kNone || !wants_copies_) return error;
-  return may_read_ ? check(kCopyPrincipalConfig, copying) : denial;
+  return may_read_ ? check(config::kCopyPrincipalKey, copying) : denial;
 }
 
 void DeadLetterWriter::Delivery::create_topic() {

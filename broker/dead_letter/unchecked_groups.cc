@@ -16,9 +16,9 @@ UncheckedGroups find_unchecked_groups(const Node& node, const meta::Image& image
   if (!node.config.security->has_authorizer || image.level() < base::kLossLevel) return found;
   for (const auto& [group, shared] : image.groups_with_configs()) {
     const meta::Configs& configs = image.group_configs(group);
-    const auto topic = configs.find("errors.deadletterqueue.topic.name");
+    const auto topic = configs.find(config::kDeadLetterTopicKey);
     if (topic == configs.end() || topic->second.empty() ||
-        configs.contains(kDeadLetterPrincipalConfig))
+        configs.contains(config::kDeadLetterPrincipalKey))
       continue;
     if (++found.count <= kUncheckedNamesMax) found.names.push_back(group);
   }
@@ -35,7 +35,7 @@ void warn_of_unchecked_groups(const Node& node, const meta::Image& before,
                    {{"group", group},
                     {"such_groups", std::to_string(found.count)},
                     {"hint", "check who can read its dead-letter topic, and then set " +
-                                 std::string(kDeadLetterPrincipalConfig)}});
+                                 std::string(config::kDeadLetterPrincipalKey)}});
   }
 }
 

@@ -102,8 +102,8 @@ ShareGroupConfig ShareGroupConfig::resolve(const Overrides& group, const BrokerL
       .redelivery_multiplier = number<double>(text("moldau.share.redelivery.delay.multiplier")),
       .redelivery_delay_max_ms = number<std::int32_t>(text("moldau.share.redelivery.delay.max.ms")),
       .delivery_delay_max_ms = number<std::int32_t>(text("moldau.share.delivery.delay.max.ms")),
-      .dead_letter_topic = text("errors.deadletterqueue.topic.name"),
-      .dead_letter_copies_record = text("errors.deadletterqueue.copy.record.enable") == "true",
+      .dead_letter_topic = text(kDeadLetterTopicKey),
+      .dead_letter_copies_record = text(kDeadLetterCopyKey) == "true",
       .dead_letter_topic_prefix = broker_text("errors.deadletterqueue.topic.name.prefix", layers),
       .dead_letter_auto_create =
           broker_text("errors.deadletterqueue.auto.create.topics.enable", layers) == "true"};

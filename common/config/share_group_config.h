@@ -13,6 +13,15 @@
 
 namespace config {
 
+inline constexpr const char* kDeadLetterTopicKey = "errors.deadletterqueue.topic.name";
+inline constexpr const char* kDeadLetterCopyKey = "errors.deadletterqueue.copy.record.enable";
+// Only brokers and super users choose the values of the following configs.
+inline constexpr const char* kDeadLetterPrincipalKey = "moldau.share.dead.letter.principal";
+inline constexpr const char* kCopyPrincipalKey = "moldau.share.dead.letter.copy.principal";
+
+// This principal stands for a super user.
+inline constexpr const char* kUnrestrictedPrincipal = "unrestricted";
+
 // The value of share.auto.offset.reset.
 struct ShareOffsetReset {
   enum class Kind : std::uint8_t { kLatest, kEarliest, kByDuration };

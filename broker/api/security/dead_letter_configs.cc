@@ -17,8 +17,6 @@
 namespace broker::api {
 namespace {
 
-constexpr std::string_view kDeadLetterNameKey = "errors.deadletterqueue.topic.name";
-constexpr std::string_view kDeadLetterCopyKey = "errors.deadletterqueue.copy.record.enable";
 constexpr Permission kWritesDeadLetters{.api = "AlterConfigs", .topic = auth::Operation::kWrite};
 
 // What a request does to the dead letters of one group.
@@ -39,9 +37,10 @@ DeadLetterChange dead_letter_change(const std::vector<Config>& configs) {
     if constexpr (IncrementalConfig<Config>) {
       if (config.config_operation == proto::CONFIG_OP_DELETE) value.clear();
     }
-    if (config.name == kDeadLetterCopyKey && !value.empty() && base::to_lower(value) != "false")
+    if (config.name == config::kDeadLetterCopyKey && !value.empty() &&
+        base::to_lower(value) != "false")
       change.enables_copies = true;
-    if (config.name == kDeadLetterNameKey && change.topic.value_or("").empty())
+    if (config.name == config::kDeadLetterTopicKey && change.topic.value_or("").empty())
       change.topic = value;
   }
   return change;
@@ -61,7 +60,7 @@ void name_dead_letter_principal(const Context& context, std::vector<Config>& con
   Config config{.name = std::string(key)};
   if (context.node.config.security->has_authorizer && is_needed) {
     config.value = context.may.everything()
-                       ? std::string(kUnrestrictedPrincipal)
+                       ? std::string(config::kUnrestrictedPrincipal)
                        : DeadLetterPrincipal{"User:" + context.caller.user(), context.caller.host()}
                              .to_string();
     configs.push_back(std::move(config));
@@ -77,7 +76,7 @@ void guard_dead_letter_configs(Context& context, auto& request, auto& reply) {
     if (asked.resource_type != kGroupResource) return wire::ErrorCode::kNone;
     const DeadLetterChange change = dead_letter_change(asked.configs);
     const meta::Configs& current = image->group_configs(asked.resource_name);
-    const auto named = current.find(kDeadLetterNameKey);
+    const auto named = current.find(config::kDeadLetterTopicKey);
     const std::string topic = change.topic.value_or(named == current.end() ? "" : named->second);
     if ((!change.topic && !change.enables_copies) || topic.empty()) return wire::ErrorCode::kNone;
     return unless(Permit(context.caller, kWritesDeadLetters).topic(topic), kTopicDenied);
@@ -93,9 +92,9 @@ void guard_dead_letter_configs(Context& context, auto& request, auto& reply) {
   for (auto& asked : request.resources) {
     if (asked.resource_type != kGroupResource) continue;
     const auto [topic, enables_copies] = dead_letter_change(asked.configs);
-    name_dead_letter_principal(context, asked.configs, kDeadLetterPrincipalConfig,
+    name_dead_letter_principal(context, asked.configs, config::kDeadLetterPrincipalKey,
                                topic.has_value(), topic != "");
-    name_dead_letter_principal(context, asked.configs, kCopyPrincipalConfig,
+    name_dead_letter_principal(context, asked.configs, config::kCopyPrincipalKey,
                                topic || enables_copies, !topic);
   }
 }
