@@ -201,17 +201,18 @@ void TxnShard::on_takeover() {
 }
 
 // A reversal discards or aborts the records of open transactions, so their offsets must never be
-// committed. A coordinator that was away may find the topic promoted again. Mirror::created_ms is
-// the negated time of the takeover, or 0 if an earlier release has made that.
+// committed. A coordinator that was away may find the topic promoted again.
 void TxnShard::abort_in_reversed_topics(bool includes_promoted, txn::Output& out) {
   const auto image = node_.image();
   if (!includes_promoted && image->links()->empty()) return;
   const auto spans_reversal = [&](const txn::Transaction& open) {
     return std::ranges::any_of(open.partitions, [&](const txn::TopicPartition& at) {
       const meta::Topic* topic = image->topic(at.topic);
-      if (topic == nullptr || !topic->mirror || topic->mirror->created_ms > 0) return false;
+      if (topic == nullptr || !topic->mirror) return false;
+      const auto taken_over_ms = topic->mirror->taken_over_ms();
+      if (!taken_over_ms) return false;
       return topic->is_mirror() ||
-             (includes_promoted && open.started_ms + topic->mirror->created_ms < kTakeoverMarginMs);
+             (includes_promoted && open.started_ms - *taken_over_ms < kTakeoverMarginMs);
     });
   };
   core()->abort_if(spans_reversal, node_.clock.wall_ms(), out);

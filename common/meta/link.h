@@ -64,7 +64,7 @@ struct Mirror {
   // All partitions got this leader epoch at the last promotion, or it is 0. Batches of earlier
   // epochs came from the source. It stays when a reverse link makes the topic a mirror again.
   base::LeaderEpoch promoted_epoch{0};
-  // A reverse link sets this to the negated time of its takeover. Release 7cd35a5 set it to 0.
+  // A takeover stores its time here too, negated, because a new field would need a feature version.
   base::WallMs created_ms = 0;
   // A planned promotion stores where each partition's copy has ended, because the log forgets that
   // when its start passes the offset. It is empty below base::kLossLevel.
@@ -73,6 +73,10 @@ struct Mirror {
 
   bool is_promoted() const {
     return state == MirrorState::kPromoted || state == MirrorState::kFailedOver;
+  }
+  // Returns when a reverse link made the topic a mirror, which is 0 if release 7cd35a5 did that.
+  std::optional<base::WallMs> taken_over_ms() const {
+    return created_ms > 0 ? std::nullopt : std::optional(-created_ms);
   }
   std::optional<std::int64_t> promotion_offset(std::int32_t partition) const {
     const auto index = static_cast<std::size_t>(partition);
