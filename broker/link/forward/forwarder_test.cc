@@ -103,6 +103,18 @@ TEST_F(Forwarding, SendsNothingToALeaderThatIsOlderThanTheMirror) {
   EXPECT_EQ(finish(waiting).error, Code::kNone);
 }
 
+TEST_F(Forwarding, GoesOnAfterAllWritesHaveEndedDuringALookup) {
+  network.faults = {.delay_min = 300ms, .delay_max = 300ms};
+  const Result refused = write("a");
+  world.run_for(10ms);
+  enter(MirrorState::kResyncing);
+  EXPECT_NE(finish(refused).error, Code::kNone);
+  world.run_for(5s);
+  enter(MirrorState::kMirroring);
+  EXPECT_EQ(finish(write("b")).error, Code::kNone);
+  EXPECT_THAT(source_values(), ElementsAre("b"));
+}
+
 TEST_F(Forwarding, LeavesASilentBrokerOnceAnotherLeads) {
   finish(write("a", 0));
   network.cut("mirror", "one");
