@@ -60,13 +60,18 @@ def mirror_a_job(sites: Sites) -> tuple[Any, Any, Link]:
     return source, target, link
 
 
-def fail_over_in_parts(sites: Sites) -> None:
+def fail_over_the_results(sites: Sites) -> tuple[Any, Any, Link]:
     source, target, link = mirror_a_job(sites)
-    a, b = source.bootstrap, target.bootstrap
     link.run("failover", "--topics", "invoices", "--yes")
-    write(a, ["invoices"], 6)
-    commit(a, "billing", "orders", [8])
+    write(source.bootstrap, ["invoices"], 6)
+    commit(source.bootstrap, "billing", "orders", [8])
     await_hold(link, "invoices-0")
+    return source, target, link
+
+
+def fail_over_in_parts(sites: Sites) -> None:
+    _, target, link = fail_over_the_results(sites)
+    b = target.bootstrap
     link.run("status", "--wait", code=1)
     link.until("the metric of the alert grows", lambda: target.metric("moldau_link_groups_age_seconds") > 4)
     equal(link.json("status")["state"], "catching-up", "the state")
@@ -102,12 +107,8 @@ def abort_after_a_promotion(sites: Sites) -> None:
 
 
 def fail_over_behind_retention(sites: Sites) -> None:
-    source, target, link = mirror_a_job(sites)
+    source, target, link = fail_over_the_results(sites)
     a, b = source.bootstrap, target.bootstrap
-    link.run("failover", "--topics", "invoices", "--yes")
-    write(a, ["invoices"], 6)
-    commit(a, "billing", "orders", [8])
-    await_hold(link, "invoices-0")
     equal(losses(sites, b), [], "the losses while the job can repeat all its inputs")
     sites.commands(a).run("topic", "delete-records", "orders", "--before", "5", "--yes")
     link.until("the offset follows the deletion", lambda: committed(b, "billing", "orders")[0][0] == 5)
