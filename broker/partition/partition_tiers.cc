@@ -45,8 +45,10 @@ TierState PartitionTiers::state() {
   state.truncations = locked.log->truncations();
   state.local_bytes = locked.log->size_bytes();
   if (!state.is_tiered) return state;
-  if (const auto* mirror = locked.state.as<ReplicaState::LeadingMirror>())
+  if (const auto* mirror = locked.state.as<ReplicaState::LeadingMirror>()) {
     state.rewind_to = mirror->rewind_to;
+    if (locked.state.role().is_resyncing) state.discard_from = mirror->discard_from;
+  }
   if (reported_in_ == state.leader_epoch) {
     state.awaits_cut = report_.agrees_after != state.truncations;
     if (report_.has_problem && MUTANT("tier-resync-ends-in-an-outage")) state.awaits_cut = false;
@@ -134,6 +136,23 @@ void PartitionTiers::reconcile(LockedPartition& locked) {
   (void)locked.log->advance_start(locked.log->local_start_offset());
   locked.state.leadership()->require_start(locked.log->start_offset());
   locked.later.start_moved = true;
+}
+
+bool PartitionTiers::defers_truncation(LockedPartition& locked, const Truncation& cut) const {
+  auto* mirror = locked.state.as<ReplicaState::LeadingMirror>();
+  if (mirror == nullptr) return false;
+  const base::Offset start = locked.log->start_offset();
+  bool defers = cut.is_remote;
+  if (cut.is_remote) mirror->rewind_to = cut.to;
+  if (locked.state.role().is_resyncing && locked.config->remote_storage_enable &&
+      start < locked.log->end_offset()) {
+    const base::Offset from = cut.empties ? std::min(start, cut.to) : cut.to;
+    const bool was_asked = std::exchange(mirror->discard_from, from) == from;
+    defers = defers || !was_asked || reported_in_ != locked.state.leader_epoch() ||
+             report_.may_discard_from != from;
+  }
+  locked.later.manifest_wanted = defers;
+  return defers;
 }
 
 void PartitionTiers::end_manifest_wait(base::LeaderEpoch leader_epoch) {

@@ -44,6 +44,8 @@ class PartitionTiers {
   // A client was refused. If the leader waits for its manifest, that is loaded before others.
   void want_manifest();
   static void want_manifest(LockedPartition& locked);
+  // Returns whether the copier of a mirror must act before this truncation, and then asks it to.
+  bool defers_truncation(LockedPartition& locked, const Truncation& cut) const;
   // Ends a wait that is over, and gives up the remote records of a topic that has left tiering.
   void reconcile(LockedPartition& locked);
 

@@ -164,11 +164,9 @@ Followed Partition::run_truncation(const TruncationRequest& request) {
     const auto planned = plan_checked(request.reason, locked);
     if (!planned) return failure(name().to_string() + ": " + planned.error());
     cut = *planned;
-    if (auto* leading = state_.as<ReplicaState::LeadingMirror>(); leading && cut.is_remote) {
-      leading->rewind_to = cut.to;
-      locked.later.manifest_wanted = true;
+    const bool is_of_copier = std::holds_alternative<SkipsRemote>(request.reason);
+    if (!is_of_copier && tiers.defers_truncation(locked, cut))
       return {.kind = Followed::Kind::kStale};
-    }
     bounds_before_cut_ = locked.bounds();
     truncator.emplace(LogTruncator{*log_, *directory_, services_, name(), topic_id(),
                                    state_.high_watermark(),

@@ -18,6 +18,8 @@ struct CopierReport {
   bool has_problem = false;  // It is stuck for any reason.
   // The manifest agrees with the log as it was after this many truncations.
   std::optional<std::uint64_t> agrees_after;
+  // No later leader would take the records from this offset on back, so the log may discard them.
+  std::optional<base::Offset> may_discard_from{};
 };
 
 struct TierState {
@@ -45,6 +47,8 @@ struct TierState {
   // The copier of a mirror is to make the log end at this offset, which is among the remote
   // records.
   std::optional<base::Offset> rewind_to;
+  // A resync waits until the manifest says that the records from this offset on are discarded.
+  std::optional<base::Offset> discard_from;
   // The copier has yet to confirm that the manifest lists nothing that the log has truncated.
   bool awaits_cut = false;
   std::optional<base::WallMs> bucket_failing_since;

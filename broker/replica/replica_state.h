@@ -44,7 +44,8 @@ class ReplicaState {
   // The replica stores the batches of a cluster link's source, and takes no others.
   struct LeadingMirror {
     Leadership leadership;
-    std::optional<base::Offset> rewind_to{};  // A truncation to this offset needs the bucket.
+    std::optional<base::Offset> rewind_to{};     // A truncation to this offset needs the bucket.
+    std::optional<base::Offset> discard_from{};  // See TierState.
   };
   // A worker thread uses the log without the lock, so nobody else may touch it.
   struct Truncating {

@@ -26,7 +26,7 @@ std::int64_t whole_milliseconds(base::Duration span) {
 // The controller does not end a resync while it hears of this problem.
 void describe_bucket_wait(const TierState& tiers, std::uint32_t failures,
                           proto::MirrorPartitionStatus& status) {
-  if (!tiers.awaits_cut && !tiers.rewind_to) return;
+  if (!tiers.awaits_cut && !tiers.discard_from) return;
   // A working bucket needs a few seconds too.
   if (!tiers.bucket_failing_since && failures < 2 * kMirrorFailuresUntilProblem) return;
   status.set_problem(proto::MirrorPartitionStatus::STORAGE);

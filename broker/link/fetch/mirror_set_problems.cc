@@ -223,7 +223,7 @@ void MirrorSet::cut(Items::iterator at, const TruncationReason& reason,
       }
     }
     retry(found, Reported::UNAVAILABLE,
-          found->second.partition->tiers.state().rewind_to
+          found->second.partition->tiers.state().discard_from
               ? "The mirror waits for its bucket, which has the records that it must truncate."
               : "The mirror waits for a change of its ISR.");
   };

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "broker/tier/copy/log_review.h"
+#include "common/base/level.h"
+#include "common/base/mutant.h"
 
 namespace broker::tier {
 
@@ -76,6 +78,10 @@ Step PartitionCopier::next_step() {
 
 Step PartitionCopier::choose(const TierState& state) {
   const bool is_read_only = services_.objects.ownership.is_read_only();
+  const bool can_store = !is_read_only && services_.host.level() >= base::kLossLevel &&
+                         !MUTANT("tier-discards-only-in-memory");
+  discard_from_ = can_store ? state.discard_from : std::nullopt;
+  may_discard_from_ = can_store ? std::nullopt : state.discard_from;
   if (pending_ != nullptr && !is_read_only) return Step::kCommit;
   if (manifest_ == nullptr || awaits_objects_) return Step::kLoad;
   if (!state.is_tiered) return leave_tiering(state);
@@ -83,7 +89,10 @@ Step PartitionCopier::choose(const TierState& state) {
     const Step step = reconcile(state);
     if (!agrees_) return step;
   }
+  if (!is_read_only && !has_stored_discard()) return after_claim(Step::kRewrite);
+  may_discard_from_ = state.discard_from;
   if (state.rewind_to) return Step::kRewind;
+  if (state.discard_from) return Step::kNone;
   const Step step = is_read_only ? Step::kNone : keep_up(state);
   // A partition that always has a segment to upload gets its audits too.
   if (step != Step::kNone && step != Step::kUpload) return step;
@@ -91,6 +100,11 @@ Step PartitionCopier::choose(const TierState& state) {
   if (services_.objects.home.now() >= audit_at_) return Step::kAudit;
   if (step != Step::kNone || is_read_only || segments_to_merge().empty()) return step;
   return after_claim(Step::kMerge);
+}
+
+// An earlier leader could still replace a manifest that is not this one's own.
+bool PartitionCopier::has_stored_discard() const {
+  return manifest_->discarded_from == discard_from_ && (is_committed_ || !discard_from_);
 }
 
 Step PartitionCopier::leave_tiering(const TierState& state) {
@@ -130,11 +144,14 @@ Step PartitionCopier::reconcile(const TierState& state) {
   compared_end_ = log->end;
   const bool is_resyncing = partition_->bounds().is_resyncing;
   const bool has_discarded = truncations_in_resync_.value_or(truncations_) != truncations_;
+  const base::Offset discarded_from = manifest_->discarded_from.value_or(base::Offset(INT64_MAX));
   // A mirror's leader truncates its log when the source has lost records.
   log->was_truncated =
-      has_agreed_ || has_discarded ||
+      has_agreed_ || has_discarded || discarded_from <= log->end ||
       (partition_->is_mirror() && !state.awaits_manifest && log->end > base::Offset(0));
   const Lineage lineage = compare_lineage(*manifest_, *log);
+  if (lineage.kind == Lineage::Kind::kBehind && discarded_from < manifest_->end)
+    return drop_discarded();
   if (services_.objects.ownership.is_read_only()) return serve_read_only(state, lineage);
   if (lineage.kind != Lineage::Kind::kBehind) partition_->tiers.end_manifest_wait(epoch_);
   switch (lineage.kind) {
@@ -157,16 +174,35 @@ Step PartitionCopier::reconcile(const TierState& state) {
       lower_copied(state, lineage.offset);
       diverged_at_ = lineage.offset;
       if (!is_claimed_) return Step::kClaim;
+      if (lineage.offset >= discarded_from && log->end > base::Offset(0)) return Step::kCut;
       // A mirror only follows its source, or a command.
       return (partition_->is_mirror() && has_agreed_) || is_resyncing || has_discarded ||
                      losses_.record_cut(*manifest_, lineage.offset)
                  ? Step::kCut
                  : Step::kNone;
   }
-  is_within_log_ = true;
   truncations_in_resync_ = is_resyncing ? std::optional(truncations_) : std::nullopt;
+  return accept_manifest(state);
+}
+
+// The log has lost more than the resync was to discard, so it does not show whether a failover came
+// first and kept those records. A loss therefore tells how to get them back.
+Step PartitionCopier::drop_discarded() {
+  diverged_at_ = manifest_->discarded_from.value_or(manifest_->end);
+  if (services_.objects.ownership.is_read_only()) return Step::kShorten;
+  partition_->tiers.hold_for_manifest(epoch_);
+  return partition_->is_mirror() || losses_.record_cut(*manifest_, diverged_at_) ? Step::kShorten
+                                                                                 : Step::kNone;
+}
+
+Step PartitionCopier::accept_manifest(const TierState& state) {
+  is_within_log_ = true;
   serve(manifest_);
   if (!pass_gap(state)) {
+    // A new manifest would hide one that somebody brings back, which matters only for kept records.
+    if (discard_from_ && *discard_from_ < manifest_->end && !has_stored_discard())
+      return after_claim(Step::kRewrite);
+    may_discard_from_ = state.discard_from;
     report_gap(state);
     return Step::kNone;
   }
@@ -253,7 +289,8 @@ void PartitionCopier::publish(const TierState& state) {
                                 ? failed_after_segments_ == services_.stats.copied_segments.load()
                                 : ownership.is_bucket_failing(),
        .has_problem = !status_.error.empty(),
-       .agrees_after = is_within_log_ ? std::optional(truncations_) : std::nullopt});
+       .agrees_after = is_within_log_ ? std::optional(truncations_) : std::nullopt,
+       .may_discard_from = may_discard_from_});
   status_.lag_bytes = state.uncopied_bytes;
   status_.lag_ms = 0;
   if (state.closed_at && due_end(state) > from) {

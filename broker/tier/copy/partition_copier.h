@@ -84,7 +84,7 @@ class PartitionCopier {
     kRewind,           // A mirror's log is truncated among its remote records.
     kCut,              // The manifest loses what is not the log's.
     kClear,            // The topic has left tiering.
-    kRewrite,          // The manifest gets this leader's name and the log's start.
+    kRewrite,          // The manifest gets this leader's name, the log's start and `discard_from_`.
     kRecallProducers,  // The manifest ends in a gap of the log, which needs its producers.
     kEndTransactions,  // Their markers may have been in a gap that is given up.
     kUpload,
@@ -94,8 +94,8 @@ class PartitionCopier {
     kRecopy,   // Missing segments are uploaded again from the disk.
     kReindex,  // A segment whose indexes are lost gets new ones.
     kMerge,
-    kShorten,  // A read-only cluster uses only the first part of a segment.
-    kSkip,     // It lets readers skip missing segments that somebody has given up.
+    kShorten,  // The manifest is cut only in memory.
+    kSkip,     // A read-only cluster lets readers skip missing segments that are given up.
   };
   // Looks at the log, does what needs no request, and updates the table. It returns kNone while a
   // step runs, and during the backoff after a failure.
@@ -130,6 +130,9 @@ class PartitionCopier {
   Step leave_tiering(const TierState& state);
   std::optional<LeaderLog> read_log();
   Step reconcile(const TierState& state);
+  Step drop_discarded();
+  Step accept_manifest(const TierState& state);
+  bool has_stored_discard() const;
   Step keep_up(const TierState& state);
   Step after_claim(Step step) const { return is_claimed_ ? step : Step::kClaim; }
   void lower_copied(const TierState& state, base::Offset copied);
@@ -225,8 +228,11 @@ class PartitionCopier {
   bool has_agreed_ = false;
   std::uint64_t truncations_ = 0;
   bool is_within_log_ = false;  // The manifest agrees, or only lacks records.
-  // That was last so in a resync, after this many truncations. Later ones have discarded records.
+  // That was last so in a resync, after this many truncations. Later ones have discarded records,
+  // which no manifest can say below feature version 11.
   std::optional<std::uint64_t> truncations_in_resync_;
+  std::optional<base::Offset> discard_from_;  // The manifest is to get this as `discarded_from`.
+  std::optional<base::Offset> may_discard_from_;  // See CopierReport.
   base::Offset diverged_at_{0};
   // The bucket had seen the epoch in which this broker appended from here on, so the metadata was
   // rolled back.

@@ -12,23 +12,89 @@ class ResyncedCopy : public broker::test::Copying {
  protected:
   bool awaits_cut() { return leader().partition->tiers.state().awaits_cut; }
 
-  // The bucket has the offsets below 6. The log is truncated after the broker's lease has run out.
-  broker::test::TestCopier& discard_from(int offset) {
+  void truncate_at(int offset) {
+    leader().partition->truncate(
+        {.leader_epoch = role.set.leader_epoch, .reason = BatchDiffers{base::Offset(offset)}},
+        *leader().executor, [](const Followed&) {});
+  }
+
+  // The bucket has the offsets below 6.
+  broker::test::TestCopier& begin_resync() {
     copy_first(8);
     role.is_mirror = role.is_resyncing = true;
     elect_uncleanly(1);
     EXPECT_TRUE(awaits_cut());
     auto& copier = start_copier();
-    copier.ownership.revoke("The bucket refuses writes.");
     run(copier);
     EXPECT_FALSE(awaits_cut());
-    leader().partition->truncate(
-        {.leader_epoch = role.set.leader_epoch, .reason = BatchDiffers{base::Offset(offset)}},
-        *leader().executor, [](const Followed&) {});
-    run(copier, std::chrono::seconds(1));
     return copier;
   }
+
+  // The log is truncated after the broker's lease has run out.
+  broker::test::TestCopier& discard_from(int offset, std::int16_t level = base::kLevelMax) {
+    auto& copier = begin_resync();
+    copier.feature_version = level;
+    truncate_at(offset);
+    run(copier);
+    copier.ownership.revoke("The bucket refuses writes.");
+    truncate_at(offset);
+    run(copier, std::chrono::seconds(1));
+    EXPECT_EQ(extent(), "0 0 " + std::to_string(offset));
+    return copier;
+  }
+
+  void fail_over() {
+    role.is_mirror = role.is_resyncing = false;
+    elect(1);
+    announce();
+  }
 };
+
+TEST_F(ResyncedCopy, DiscardsNothingUntilTheManifestSaysSo) {
+  auto& copier = begin_resync();
+  copier.ownership.revoke("The bucket refuses writes.");
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    truncate_at(3);
+    run(copier);
+  }
+  EXPECT_EQ(extent(), "0 0 8");
+}
+
+// Goal: a leader that knows nothing of the resync does not take the records back.
+TEST_F(ResyncedCopy, IsCutAfterAFailoverAndARestart) {
+  discard_from(3);
+  fail_over();
+  auto& second = start_copier();
+  run(second);
+  EXPECT_EQ(extent(), "0 0 3");
+  EXPECT_EQ(remote_records(second), numbered(0, 3));
+  EXPECT_EQ(open_losses(), "");
+}
+
+// Goal: neither does a restore, which names them.
+TEST_F(ResyncedCopy, IsCutByARestore) {
+  shrink_isr(3);
+  discard_from(3);
+  role.is_mirror = role.is_resyncing = false;
+  auto& restored = restore(10, 0);
+  run(restored);
+  EXPECT_EQ(extent(), "0 3 3");
+  EXPECT_EQ(remote_records(restored), numbered(0, 3));
+  ASSERT_EQ(losses.size(), 1U);
+  EXPECT_EQ(losses[0].start, base::Offset(3));
+}
+
+// Goal: records that a failover has kept are restored, although the resync had announced their end.
+TEST_F(ResyncedCopy, KeepsWhatWasNotTruncated) {
+  shrink_isr(3);
+  auto& first = begin_resync();
+  truncate_at(3);
+  run(first);
+  fail_over();
+  run(start_copier());
+  run(restore(10, 0));
+  EXPECT_EQ(extent(), "0 6 6");
+}
 
 // Goal: the resync waits until a restore would not bring the records back.
 TEST_F(ResyncedCopy, WaitsThroughAnOutage) {
@@ -45,7 +111,7 @@ TEST_F(ResyncedCopy, WaitsThroughAnOutage) {
 
 // Goal: a manifest without the records counts only once no earlier leader can replace it.
 TEST_F(ResyncedCopy, WaitsForAManifestOfItsOwn) {
-  auto& copier = discard_from(7);
+  auto& copier = discard_from(7, base::kLossLevel - 1);
   EXPECT_TRUE(awaits_cut());
   copier.ownership.grant(base::Instant::max());
   run(copier);
@@ -54,10 +120,8 @@ TEST_F(ResyncedCopy, WaitsForAManifestOfItsOwn) {
 
 // Goal: a failover during the wait does not make the leader continue behind the bucket's records.
 TEST_F(ResyncedCopy, IsCutAfterAFailover) {
-  const auto& first = discard_from(3);
-  role.is_mirror = role.is_resyncing = false;
-  elect(1);
-  announce();
+  const auto& first = discard_from(3, base::kLossLevel - 1);
+  fail_over();
   auto& second = start_copier(first.copier.hand_over(role.set.leader_epoch));
   run(second);
   EXPECT_EQ(extent(), "0 0 3");

@@ -250,7 +250,9 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
   const base::Offset start = partition_->bounds().start;
   if (clears) clear(next, start);
   trim(next, start);
-  if (replaces_manifest_) next.cut_ms = services_.clock.wall_ms();
+  if (replaces_manifest_ || (is_edited_ && next.discarded_from))
+    next.cut_ms = services_.clock.wall_ms();
+  next.discarded_from = discard_from_;
   return commit(std::move(next));
 }
 

@@ -51,7 +51,7 @@ class TestCopier final : public tier::CopyHost {
   tier::CopyStatus status() const { return table.status({1, 1}, 0).value(); }
 
   const meta::Bucket* bucket() const override { return &owned_; }
-  std::int16_t level() const override { return base::kLevelMax; }
+  std::int16_t level() const override { return feature_version; }
   bool record_loss(meta::Loss loss) override {
     if (std::ranges::any_of(losses_, [&](const auto& each) { return each.covers(loss); }))
       return true;
@@ -90,6 +90,7 @@ class TestCopier final : public tier::CopyHost {
   tier::Ownership ownership;
   tier::ManifestTable table;
   tier::CopyStats stats;
+  std::int16_t feature_version = base::kLevelMax;
   int raised_to = -1;
   bool reaches_controller = true;
   bool suspects_damage = false;

@@ -252,6 +252,7 @@ std::string encode_manifest(const Manifest& manifest) {
     writer.id(page.id);
   }
   writer.segments(manifest.tail);
+  if (manifest.discarded_from) writer.number(manifest.discarded_from->value());
   return writer.finish();
 }
 
@@ -274,6 +275,7 @@ std::expected<Manifest, std::string> decode_manifest(std::string_view bytes) {
     manifest.pages.push_back(
         {.start = reader->offset(), .end = reader->offset(), .id = reader->id()});
   manifest.tail = reader->segments();
+  if (!reader->is_complete()) manifest.discarded_from = reader->offset();
   if (!reader->is_complete()) return std::unexpected("its content is malformed");
   if (!covers_its_offsets(manifest))
     return std::unexpected("its segments do not cover its offsets");

@@ -10,6 +10,7 @@
 #include <expected>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -84,6 +85,9 @@ struct Manifest {
   std::vector<RemoteEpoch> epochs;  // are those of the records in [start, end)
   std::vector<Page> pages;          // The first one may also have segments that end below `start`.
   std::vector<RemoteSegment> tail;  // follows the pages
+  // A resync is about to truncate the log here, or has done so. A leader whose log lacks the
+  // records from this offset on does not take them back.
+  std::optional<base::Offset> discarded_from{};
 
   // Returns the segment that contains `offset`, or null if that is outside [start, end).
   const RemoteSegment* find(base::Offset offset) const;

@@ -157,6 +157,7 @@ void replace(Manifest& manifest, const std::vector<RemoteSegment>& segments,
 }
 
 void cut_at_time(Manifest& manifest, base::WallMs time) {
+  manifest.discarded_from.reset();
   base::Offset end = manifest.start;
   manifest.for_each(manifest.start, [&](const RemoteSegment& segment) {
     if (segment.copied_ms <= time) end = segment.end;

@@ -208,6 +208,7 @@ constexpr Defect kDefects[] = {
     {"tier-trusts-a-restarted-log", 39, sim::run_tiered_operations},
     {"tier-failback-starts-over", 1, sim::run_tiered_failback},
     {"tier-resync-ends-in-an-outage", 5, sim::run_tiered_failback},
+    {"tier-discards-only-in-memory", 7, sim::run_tiered_failback},
     {"tier-backup-ignores-resyncs", 13, sim::run_tiered_failback},
     {"tier-reports-resyncs-as-losses", 3, sim::run_tiered_failback},
     {"link-passes-gap-without-markers", 12, sim::run_tiered_gaps},

@@ -40,6 +40,7 @@ class TieredFailback : private TieredCluster {
     write(topic_);
     if (!await_remote(topic_)) return;
     forget_from(topic_, common_end.value());
+    if (world.seed() % 8 == 7) return fail_over_during_outage(common_end);
     if (random.chance(3, 4)) standby_.write(topic_);
 
     if (world.seed() % 8 == 5) {
@@ -114,16 +115,38 @@ class TieredFailback : private TieredCluster {
     return start;
   }
 
-  // The outage begins with the truncation, and outlasts the lease of the prefix and the leader.
-  void reverse_during_outage() {
+  // The outage begins with the truncation.
+  void reverse_into_outage(bool spares_backups) {
     const base::Offset end = end_at(*this);
-    const bool spares_backups = world.seed() % 16 == 13;
     bucket.choose_fault = [=, this, is_down = false](const SimBucket::Request& request) mutable {
       is_down = is_down || (leader_of(topic_) != nullptr && end_at(*this) < end);
       const bool is_refused = is_down && (!spares_backups || request.key.contains("/manifests/"));
       return is_refused ? SimBucket::Fault::kRefused : SimBucket::Fault::kNone;
     };
     create_link(*this, standby_, true);
+  }
+
+  // No broker that has truncated the log lives to cut the manifest.
+  void fail_over_during_outage(base::Offset common_end) {
+    reverse_into_outage(random.chance(1, 2));
+    if (!await("the truncation", [&] { return end_at(*this) == common_end; })) return;
+    world.run_for(std::chrono::seconds(5));
+    fail_over(*this);
+    stop_all(any_broker(), random.chance(1, 2));
+    bucket.choose_fault = nullptr;
+    start_all();
+    world.run_for(std::chrono::seconds(30));
+    expect(end_at(*this) == common_end, "the discarded records have returned from the bucket");
+    write(topic_);
+    if (!await_remote(topic_)) return;
+    expect(read_all(topic_) == 0, "the failback has moved the log start offset");
+  }
+
+  // The outage outlasts the lease of the prefix and the leader.
+  void reverse_during_outage() {
+    const base::Offset end = end_at(*this);
+    const bool spares_backups = world.seed() % 16 == 13;
+    reverse_into_outage(spares_backups);
     world.run_for(std::chrono::seconds(40));
     if (BrokerMachine* leader = leader_of(topic_)) stop(*leader, false);
     world.run_for(std::chrono::seconds(15));
