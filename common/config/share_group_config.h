@@ -18,6 +18,7 @@ inline constexpr const char* kDeadLetterCopyKey = "errors.deadletterqueue.copy.r
 // Only brokers and super users choose the values of the following configs.
 inline constexpr const char* kDeadLetterPrincipalKey = "moldau.share.dead.letter.principal";
 inline constexpr const char* kCopyPrincipalKey = "moldau.share.dead.letter.copy.principal";
+inline constexpr const char* kCopiedConfigsKey = "moldau.link.copied.configs";
 
 // This principal stands for a super user.
 inline constexpr const char* kUnrestrictedPrincipal = "unrestricted";

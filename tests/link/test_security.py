@@ -222,6 +222,31 @@ def follow_acls(sites: Sites) -> None:
         link.run("verify")
 
 
+def follow_dead_letter_permissions(sites: Sites) -> None:
+    with new_source(sites) as source, SecuredLink(sites, source) as link:
+        name, copies = "errors.deadletterqueue.topic.name", "errors.deadletterqueue.copy.record.enable"
+        groups = "workers", "unused"
+
+        def configs_here(group: str) -> str:
+            return str(link.here("config", "get", "group", group).out)
+
+        source.add_topic("orders")
+        link.at_source.run("group", "seek", "workers", "--type", "share", "--topic", "orders", "--to", "0", "--execute")
+        for group in groups:
+            link.at_source.run("config", "set", "group", group, f"{name}=dlq.orders", f"{copies}=true")
+        link.use_scram("alice", PASSWORD)
+        link.run("create", *link.options(), "--topics", "*", "--groups", "*")
+        link.until("the copies", lambda: all("unrestricted" in configs_here(group) for group in groups))
+        link.at_source.run("config", "set", "group", "workers", "moldau.share.dead.letter.principal=User:bob")
+        link.at_source.run("config", "delete", "group", "unused", name, copies)
+        check("group configs" not in link.run("promote", "--yes"), "the promotion warns of configs")
+        check("User:bob" in configs_here("workers"), "the restriction is not followed")
+        check("dlq.orders" not in configs_here("unused"), "the deletion is not followed")
+        link.at_source.run("config", "delete", "group", "workers", name)
+        link.until("the difference", lambda: f"workers/{name}" in link.run("status", "--wide"))
+        check("dlq.orders" in configs_here("workers"), "the source has changed a promoted queue")
+
+
 def run_security(suite: Suite, sites: Sites) -> None:
     sites.run(suite, "security: TLS and SCRAM into a secured cluster", mirror_with_scram)
     for name, test in {
@@ -232,5 +257,6 @@ def run_security(suite: Suite, sites: Sites) -> None:
         "a dry run names missing permissions": name_missing_permissions,
         "a dry run against Kafka": functools.partial(name_missing_permissions, is_kafka=True),
         "ACLs follow": follow_acls,
+        "the permissions of dead letters follow": follow_dead_letter_permissions,
     }.items():
         sites.run(suite, f"security: {name}", test, long=True)

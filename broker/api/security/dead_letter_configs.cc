@@ -70,10 +70,21 @@ void name_dead_letter_principal(const Context& context, std::vector<Config>& con
   }
 }
 
+// A user who changed the checksums would keep a link from restricting the dead letters.
+// AlterConfigs replaces their principal too, and its callers send back all that they have read.
+template <class Config>
+bool changes_link_checksums(const std::vector<Config>& configs) {
+  return IncrementalConfig<Config> && std::ranges::any_of(configs, [](const Config& each) {
+           return each.name == config::kCopiedConfigsKey;
+         });
+}
+
 void guard_dead_letter_configs(Context& context, auto& request, auto& reply) {
   const auto image = context.node.image();
   const auto error_of = [&](const auto& asked) {
     if (asked.resource_type != kGroupResource) return wire::ErrorCode::kNone;
+    if (changes_link_checksums(asked.configs) && !context.may.everything())
+      return wire::ErrorCode::kClusterAuthorizationFailed;
     const DeadLetterChange change = dead_letter_change(asked.configs);
     const meta::Configs& current = image->group_configs(asked.resource_name);
     const auto named = current.find(config::kDeadLetterTopicKey);
@@ -85,7 +96,10 @@ void guard_dead_letter_configs(Context& context, auto& request, auto& reply) {
                 [](auto& response, const auto& asked, wire::ErrorCode code) {
                   response.responses.push_back(
                       {.error_code = code,
-                       .error_message = "Configuring dead letters needs Write on their topic.",
+                       .error_message = code == kTopicDenied
+                                            ? "Configuring dead letters needs Write on their topic."
+                                            : "Only super users and brokers with node certificates "
+                                              "may change moldau.link.copied.configs.",
                        .resource_type = asked.resource_type,
                        .resource_name = asked.resource_name});
                 });

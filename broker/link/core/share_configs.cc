@@ -1,76 +1,163 @@
 #include "broker/link/core/share_configs.h"
 
-#include <algorithm>
+#include <cstddef>
+#include <set>
 #include <string_view>
 #include <utility>
 
 #include "broker/link/core/followed_topics.h"
+#include "common/base/crc32c.h"
+#include "common/base/level.h"
+#include "common/base/text.h"
+#include "common/config/share_group_config.h"
 #include "common/meta/link_pattern.h"
 
 namespace broker {
 namespace {
 
-constexpr std::string_view kLettersPrefix = "errors.deadletterqueue.";
-constexpr std::string_view kLettersTopicKey = "errors.deadletterqueue.topic.name";
-constexpr std::string_view kLettersPrincipalKey = "moldau.share.dead.letter.principal";
-constexpr std::string_view kCopiesPrincipalKey = "moldau.share.dead.letter.copy.principal";
+// The checksum of the source's cluster ID keeps two links from undoing each other's changes.
+constexpr const char* kSourceChecksumName = "source";
 
 bool is_principal_key(std::string_view key) {
-  return key == kLettersPrincipalKey || key == kCopiesPrincipalKey;
+  return key == config::kDeadLetterPrincipalKey || key == config::kCopyPrincipalKey;
 }
 
-std::string value_or_empty(const meta::Configs& configs, std::string_view key) {
+bool is_dead_letter_key(std::string_view key) {
+  return is_principal_key(key) || key == config::kDeadLetterTopicKey ||
+         key == config::kDeadLetterCopyKey;
+}
+
+// A super user's name means the same as none, and brokers with an authorizer add it by themselves.
+std::string effective_config(const meta::Configs& configs, std::string_view key) {
   const auto found = configs.find(key);
-  return found == configs.end() ? "" : found->second;
+  if (found == configs.end()) return "";
+  const std::string_view value = base::trim(found->second);
+  return is_principal_key(key) && value == config::kUnrestrictedPrincipal ? "" : std::string(value);
 }
 
-// The source's users must neither write to this cluster's own topics, nor lend their rights to a
-// topic that somebody else has chosen here.
-bool may_copy_dead_letters(const meta::Link& link, const meta::Image& image,
-                           const meta::Configs& source, const meta::Configs& here) {
-  const std::string name = value_or_empty(source, kLettersTopicKey);
-  const meta::Topic* topic = image.topic(name);
-  if (name.empty() || !(topic ? is_topic_of(link, topic) : meta::follows_topic(link, name)))
-    return false;
-  // Naming a topic would remove the user who has enabled copies here.
-  if (!here.contains(kLettersTopicKey))
-    return std::ranges::none_of(
-        here, [](const auto& each) { return each.first.starts_with(kLettersPrefix); });
-  return value_or_empty(here, kLettersTopicKey) == name &&
-         value_or_empty(here, kLettersPrincipalKey) == value_or_empty(source, kLettersPrincipalKey);
+// Returns an empty text if none of the configs is set.
+std::string joined_configs(const meta::Configs& configs, const std::vector<std::string>& keys) {
+  std::string all;
+  for (const std::string& key : keys) all += effective_config(configs, key) + "\n";
+  return all.size() == keys.size() ? "" : all;
+}
+
+std::string config_checksum(std::string_view text) {
+  return text.empty() ? "" : std::to_string(base::crc32c(base::as_bytes(text)));
+}
+
+meta::Configs stored_config_checksums(const meta::Configs& here) {
+  const std::string text = effective_config(here, config::kCopiedConfigsKey);
+  meta::Configs checksums;
+  for (const std::string_view entry : base::split(text, ' ')) {
+    if (const std::size_t at = entry.rfind(':'); at != std::string_view::npos)
+      checksums.emplace(entry.substr(0, at), entry.substr(at + 1));
+  }
+  return checksums;
+}
+
+std::set<std::string> config_keys_of(const meta::Configs& a, const meta::Configs& b) {
+  std::set<std::string> keys;
+  for (const auto& [key, value] : a) keys.insert(key);
+  for (const auto& [key, value] : b) keys.insert(key);
+  keys.erase(config::kCopiedConfigsKey);
+  keys.erase(kSourceChecksumName);
+  return keys;
 }
 
 }  // namespace
 
-ShareConfigPlan plan_share_configs(const meta::Link& link, const meta::Image& image,
-                                   const meta::Configs& source, const meta::Configs& here) {
-  ShareConfigPlan plan;
-  meta::Configs letters;
-  for (const auto& [key, value] : source) {
-    if (is_principal_key(key) || value_or_empty(here, key) == value) continue;
-    const bool is_of_letters = key.starts_with(kLettersPrefix);
-    if (here.contains(key) ||
-        (is_of_letters && !may_copy_dead_letters(link, image, source, here))) {
-      plan.differing_keys.push_back(key);
-    } else {
-      (is_of_letters ? letters : plan.changes.emplace_back()).emplace(key, value);
-    }
+bool has_copied_configs(const meta::Link& link, const meta::Configs& here) {
+  return effective_config(stored_config_checksums(here), kSourceChecksumName) ==
+         config_checksum(link.source_cluster_id);
+}
+
+ShareConfigCopy::ShareConfigCopy(const meta::Link& link, const meta::Image& image,
+                                 meta::Configs source, meta::Configs here)
+    : source_checksum_(config_checksum(link.source_cluster_id)),
+      source_(std::move(source)),
+      wanted_(source_),
+      here_(std::move(here)),
+      checksums_(stored_config_checksums(here_)),
+      may_change_(image.level() >= base::kLossLevel &&
+                  (checksums_.empty() || has_copied_configs(link, here_))) {
+  // The source's users must not write to this cluster's own topics.
+  const std::string name = effective_config(source_, config::kDeadLetterTopicKey);
+  const meta::Topic* topic = image.topic(name);
+  if (name.empty() || !(topic ? is_topic_of(link, topic) : meta::follows_topic(link, name)))
+    std::erase_if(wanted_, [](const auto& each) { return is_dead_letter_key(each.first); });
+}
+
+// A user gives a config back to the link by setting the source's value.
+bool ShareConfigCopy::is_followed(const Keys& keys) const {
+  const std::string ours = joined_configs(here_, keys);
+  return effective_config(checksums_, keys.front()) == config_checksum(ours) ||
+         (checksums_.contains(keys.front()) && ours == joined_configs(wanted_, keys));
+}
+
+bool ShareConfigCopy::needs_change(const Keys& keys) const {
+  const std::string wanted = joined_configs(wanted_, keys);
+  return is_followed(keys) &&
+         (wanted != joined_configs(here_, keys) ||
+          config_checksum(wanted) != effective_config(checksums_, keys.front()));
+}
+
+meta::Configs ShareConfigCopy::change_of(const std::vector<Keys>& all) const {
+  meta::Configs change;
+  meta::Configs checksums = checksums_;
+  checksums[kSourceChecksumName] = source_checksum_;
+  for (const Keys& keys : all) {
+    for (const std::string& key : keys) change[key] = effective_config(wanted_, key);
+    checksums[keys.front()] = config_checksum(joined_configs(wanted_, keys));
   }
-  // The source may have deleted a config since it was copied, or restricted its dead letters.
-  for (const auto& [key, value] : here) {
-    if (!source.contains(key) && !is_principal_key(key)) plan.differing_keys.push_back(key);
+  std::vector<std::string> entries;
+  for (const auto& [name, checksum] : checksums) {
+    if (!checksum.empty()) entries.push_back(name + ":" + checksum);
   }
-  for (const auto& [key, value] : source) {
-    if (letters.empty() && is_principal_key(key) && value_or_empty(here, key) != value)
-      plan.differing_keys.push_back(key);
+  change[config::kCopiedConfigsKey] = entries.size() > 1 ? base::join(entries, " ") : "";
+  return change;
+}
+
+// A request always has all four configs. The source's users thus lend their permissions to no topic
+// that somebody has chosen here meanwhile, and naming the topic removes no user.
+meta::Configs ShareConfigCopy::dead_letter_change() const {
+  const Keys topic{config::kDeadLetterTopicKey, config::kDeadLetterPrincipalKey};
+  const Keys copies{config::kDeadLetterCopyKey, config::kCopyPrincipalKey};
+  if (!is_followed(topic) || (!needs_change(topic) && !needs_change(copies))) return {};
+  if (is_followed(copies)) return change_of({topic, copies});
+  // Nobody has allowed copies into a topic that the link would be the first to name.
+  if (!checksums_.contains(topic.front()) &&
+      base::to_lower(effective_config(here_, copies.front())) == "true")
+    return {};
+  meta::Configs change = change_of({topic});
+  for (const std::string& key : copies) change[key] = effective_config(here_, key);
+  return change;
+}
+
+meta::Configs ShareConfigCopy::next_change() const {
+  if (!may_change_) return {};
+  if (meta::Configs change = dead_letter_change(); !change.empty()) return change;
+  for (const std::string& key : config_keys_of(wanted_, checksums_)) {
+    if (!is_dead_letter_key(key) && needs_change({key})) return change_of({{key}});
   }
-  if (letters.empty()) return plan;
-  for (const std::string_view key : {kLettersPrincipalKey, kCopiesPrincipalKey}) {
-    if (const auto principal = source.find(key); principal != source.end())
-      letters.insert(*principal);
+  return {};
+}
+
+void ShareConfigCopy::on_applied(const meta::Configs& change) {
+  for (const auto& [key, value] : change) here_[key] = value;
+  checksums_ = stored_config_checksums(here_);
+}
+
+bool ShareConfigCopy::on_refused(const meta::Configs& change) {
+  return std::erase_if(wanted_, [&](const auto& each) { return change.contains(each.first); }) > 0;
+}
+
+std::vector<std::string> ShareConfigCopy::differing_keys() const {
+  std::vector<std::string> keys;
+  for (const std::string& key : config_keys_of(source_, here_)) {
+    if (effective_config(source_, key) != effective_config(here_, key)) keys.push_back(key);
   }
-  plan.changes.push_back(std::move(letters));
-  return plan;
+  return keys;
 }
 
 }  // namespace broker

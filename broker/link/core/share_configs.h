@@ -1,6 +1,8 @@
-// Decides which configs of a share group a link copies. It is pure.
+// Decides which configs of a share group a link sets and deletes. It is pure.
 //
-// A config that is set here stays, because nothing tells whether a user or the link has set it.
+// With each change, the link stores a checksum of the value in one more config of the group. A
+// config that still has that value follows the source. One that a user has set, changed or deleted
+// here stays as it is.
 #pragma once
 
 #include <string>
@@ -10,14 +12,40 @@
 
 namespace broker {
 
-inline constexpr const char* kShareIsolationKey = "share.isolation.level";
+// Returns whether the group has configs from the link's source.
+bool has_copied_configs(const meta::Link& link, const meta::Configs& here);
 
-struct ShareConfigPlan {
-  // Each needs a request of its own, so that a refused value holds back no others.
-  std::vector<meta::Configs> changes;
-  std::vector<std::string> differing_keys;
+class ShareConfigCopy {
+ public:
+  ShareConfigCopy(const meta::Link& link, const meta::Image& image, meta::Configs source,
+                  meta::Configs here);
+
+  // Returns the configs of the next request, or none if there is nothing to do. An empty value
+  // deletes its config. Each request is about one config or about the dead letters, so that a
+  // refused value holds back no others.
+  meta::Configs next_change() const;
+  void on_applied(const meta::Configs& change);
+  // The earlier copy is deleted instead, because it may allow more than the source now does.
+  // Returns false if this change was such a deletion already.
+  bool on_refused(const meta::Configs& change);
+
+  std::vector<std::string> differing_keys() const;
+
+ private:
+  // These configs change together. The first key names them among the checksums.
+  using Keys = std::vector<std::string>;
+
+  bool is_followed(const Keys& keys) const;
+  bool needs_change(const Keys& keys) const;
+  meta::Configs change_of(const std::vector<Keys>& all) const;
+  meta::Configs dead_letter_change() const;
+
+  std::string source_checksum_;
+  meta::Configs source_;
+  meta::Configs wanted_;  // These are the source's, without those that cannot be copied.
+  meta::Configs here_;
+  meta::Configs checksums_;
+  bool may_change_ = false;
 };
-ShareConfigPlan plan_share_configs(const meta::Link& link, const meta::Image& image,
-                                   const meta::Configs& source, const meta::Configs& here);
 
 }  // namespace broker

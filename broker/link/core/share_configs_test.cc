@@ -3,47 +3,114 @@
 #include <gmock/gmock.h>
 
 #include "broker/link/core/test_link_image.h"
+#include "common/base/level.h"
+#include "common/config/share_group_config.h"
 
 namespace broker {
 namespace {
 
-// Goal: missing configs are copied singly, and a value of this cluster stays and is named.
-TEST(LinkShareConfigs, AreCopiedUnlessTheyAreSetHere) {
-  const TestLinkImage here;
-  const auto plan =
-      plan_share_configs(here.link, *here.image, {{"a", "1"}, {"b", "2"}, {"c", "3"}, {"d", "4"}},
-                         {{"c", "3"}, {"d", "5"}});
-  EXPECT_THAT(plan.changes,
-              testing::ElementsAre(meta::Configs{{"a", "1"}}, meta::Configs{{"b", "2"}}));
-  EXPECT_THAT(plan.differing_keys, testing::ElementsAre("d"));
+class LinkShareConfigs : public testing::Test, protected TestLinkImage {
+ protected:
+  static constexpr const char* kTopic = config::kDeadLetterTopicKey;
+  static constexpr const char* kUser = config::kDeadLetterPrincipalKey;
+  static constexpr const char* kCopies = config::kDeadLetterCopyKey;
+  static constexpr const char* kCopyUser = config::kCopyPrincipalKey;
+  using Configs = meta::Configs;
+
+  LinkShareConfigs() {
+    proto::Record record;
+    record.mutable_feature()->set_name("moldau.version");
+    record.mutable_feature()->set_level(base::kLossLevel);
+    apply(record);
+  }
+
+  // Runs one pass, in which the value "bad" is refused. Returns the configs without the checksums.
+  Configs follow(const Configs& source) {
+    ShareConfigCopy copy(link, *image, source, here);
+    for (Configs change; !(change = copy.next_change()).empty();) {
+      if (std::ranges::any_of(change, [](const auto& each) { return each.second == "bad"; })) {
+        if (!copy.on_refused(change)) break;
+        continue;
+      }
+      copy.on_applied(change);
+      for (const auto& [key, value] : change) here[key] = value;
+    }
+    std::erase_if(here, [](const auto& each) { return each.second.empty(); });
+    differing = copy.differing_keys();
+    Configs shown = here;
+    shown.erase(config::kCopiedConfigsKey);
+    return shown;
+  }
+
+  Configs here;
+  std::vector<std::string> differing;
+};
+
+// Goal: changes, restrictions and deletions arrive, and leave nothing behind.
+TEST_F(LinkShareConfigs, FollowTheSource) {
+  for (const Configs& source :
+       {Configs{{"a", "1"}, {"b", "2"}, {kTopic, "dlq.a"}, {kCopies, "true"}},
+        Configs{{"a", "3"}, {kTopic, "dlq.a"}, {kCopies, "true"}, {kCopyUser, "User:c"}},
+        Configs{{kTopic, "dlq.b"}, {kUser, "User:a"}}, Configs{}}) {
+    EXPECT_EQ(follow(source), source);
+    EXPECT_TRUE(differing.empty());
+    EXPECT_EQ(has_copied_configs(link, here), !source.empty());
+  }
+  EXPECT_TRUE(here.empty());
 }
 
-// Goal: what the source has deleted or restricted since the copy is named.
-TEST(LinkShareConfigs, NameWhatTheSourceHasWithdrawn) {
-  const TestLinkImage here;
-  const std::string user = "moldau.share.dead.letter.principal";
-  const auto plan = plan_share_configs(here.link, *here.image, {{user, "User:a"}},
-                                       {{user, "unrestricted"}, {"a", "1"}});
-  EXPECT_THAT(plan.differing_keys, testing::ElementsAre("a", user));
+// Goal: what a user has set, changed or deleted here stays, until it is given back.
+TEST_F(LinkShareConfigs, KeepWhatAUserHasChosen) {
+  here = {{"a", "1"}};
+  follow({{"a", "1"}, {"b", "1"}, {"c", "1"}});
+  here["b"] = "5";
+  here.erase("c");
+  EXPECT_EQ(follow({{"b", "2"}, {"c", "2"}}), (Configs{{"a", "1"}, {"b", "5"}}));
+  EXPECT_THAT(differing, testing::ElementsAre("a", "b", "c"));
+  here["b"] = "2";
+  follow({{"b", "2"}});
+  EXPECT_EQ(follow({{"b", "3"}}), (Configs{{"a", "1"}, {"b", "3"}}));
 }
 
-// Goal: dead letters keep their user, and never go to a topic that belongs to this cluster.
-TEST(LinkShareConfigs, GiveDeadLettersNoFurtherRights) {
-  TestLinkImage here;
-  const meta::Configs source{{"errors.deadletterqueue.topic.name", "dlq.a"},
-                             {"errors.deadletterqueue.copy.record.enable", "true"},
-                             {"moldau.share.dead.letter.principal", "User:a"},
-                             {"moldau.share.dead.letter.copy.principal", "User:c"}};
-  const auto changes = [&](const meta::Configs& ours) {
-    return plan_share_configs(here.link, *here.image, source, ours).changes;
-  };
-  EXPECT_THAT(changes({}), testing::ElementsAre(source));
-  EXPECT_TRUE(changes({{"errors.deadletterqueue.topic.name", "dlq.a"},
-                       {"moldau.share.dead.letter.principal", "User:b"}})
-                  .empty());
-  EXPECT_TRUE(changes({{"errors.deadletterqueue.copy.record.enable", "true"}}).empty());
-  here.add_topic("dlq.a", std::nullopt);
-  EXPECT_TRUE(changes({}).empty());
+// Goal: a user who changes the copies here does not keep the source's earlier principal that way.
+TEST_F(LinkShareConfigs, RestrictDeadLettersWhoseCopiesAUserHasChanged) {
+  follow({{kTopic, "dlq.a"}, {kCopies, "true"}});
+  here[kUser] = config::kUnrestrictedPrincipal;
+  here[kCopyUser] = "User:c";
+  EXPECT_EQ(
+      follow({{kTopic, "dlq.a"}, {kUser, "User:a"}, {kCopies, "true"}}),
+      (Configs{{kTopic, "dlq.a"}, {kUser, "User:a"}, {kCopies, "true"}, {kCopyUser, "User:c"}}));
+}
+
+// Goal: the source's users lend their permissions to nothing that was chosen here.
+TEST_F(LinkShareConfigs, GiveDeadLettersNoFurtherPermissions) {
+  for (const Configs& ours :
+       {Configs{{kTopic, "dlq.a"}, {kUser, "User:b"}}, Configs{{kCopies, "true"}}}) {
+    here = ours;
+    EXPECT_EQ(follow({{kTopic, "dlq.a"}, {kUser, "User:a"}, {kCopies, "true"}}), ours);
+  }
+}
+
+// Goal: the earlier copy goes if the source's new topic is refused, or belongs to this cluster.
+TEST_F(LinkShareConfigs, DeleteWhatCannotFollow) {
+  add_topic("dlq.own");
+  for (const char* name : {"bad", "dlq.own"}) {
+    follow({{kTopic, "dlq.a"}, {kCopies, "true"}});
+    EXPECT_EQ(follow({{kTopic, name}, {kCopies, "true"}, {"z", "1"}}), (Configs{{"z", "1"}}));
+    EXPECT_THAT(differing, testing::ElementsAre(kCopies, kTopic));
+  }
+}
+
+TEST_F(LinkShareConfigs, FollowOnlyOneSource) {
+  follow({{"a", "1"}});
+  link.source_cluster_id = "other";
+  EXPECT_EQ(follow({{"b", "1"}}), (Configs{{"a", "1"}}));
+}
+
+TEST_F(LinkShareConfigs, AreOnlyNamedWhileNoChecksumCanBeStored) {
+  image = TestLinkImage().image;
+  EXPECT_TRUE(follow({{"a", "1"}}).empty());
+  EXPECT_THAT(differing, testing::ElementsAre("a"));
 }
 
 }  // namespace

@@ -1,15 +1,12 @@
 // Sends the conditional commits that a pass of GroupSync has decided on.
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <utility>
 
 #include "broker/group/offsets/conditional_commit.h"
-#include "broker/link/core/share_configs.h"
 #include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/share_offsets.h"
 #include "common/admin/requests.h"
-#include "common/meta/link_pattern.h"
 #include "common/wire/msg/offset_commit_request.h"
 #include "common/wire/msg/offset_commit_response.h"
 
@@ -83,59 +80,6 @@ bool GroupSync::Group::lacks_first_offset() const {
                              [&](const auto& each) { return !here->committed.contains(each); });
 }
 
-// With this cluster's defaults, workers would get aborted jobs, and rejected ones would be lost.
-io::Task<void> GroupSync::copy_configs(Pass& pass, Group& group) {
-  const std::string& name = group.status.name;
-  if (!group.here || group.status.has_moved) co_return;
-  const auto theirs = co_await read_share_configs(host_.source(), name);
-  const meta::ImagePtr image = host_.image_for(pass.link);
-  if (image == nullptr) co_return;
-  const auto on_error = [&](const std::string& key, const client::Error& error) {
-    if (error.retriable) group.mark_all_behind();
-    pass.skip(name + "/" + key, "It cannot be copied, so set it here: " + error.what + ".",
-              "group-config");
-  };
-  if (!theirs) co_return on_error("*", theirs.error());
-  const auto plan = plan_share_configs(pass.link, *image, *theirs, image->group_configs(name));
-  for (const meta::Configs& change : plan.changes) {
-    const auto done = co_await set_share_configs(host_.local(), name, change);
-    if (!done) on_error(change.begin()->first, done.error());
-  }
-  for (const std::string& key : plan.differing_keys) {
-    pass.skip(name + "/" + key,
-              theirs->contains(key) ? "Only the source has the value " + theirs->at(key) + "."
-                                    : "The source does not have it.",
-              "group-config");
-  }
-}
-
-// A queue whose workers have not run yet is in no list of groups, and needs its configs too.
-io::Task<void> GroupSync::copy_configs_of_unused_groups(Pass& pass) {
-  // The permission is optional, and a source logs each denial.
-  constexpr std::chrono::minutes kPauseAfterRefusal{5};
-  if (pass.link.groups.empty() || pass.began < list_configured_at_) co_return;
-  auto names = co_await list_configured_groups(host_.source());
-  const meta::ImagePtr image = host_.image_for(pass.link);
-  if (!names && names.error().retriable) pass.on_source_error(names.error());
-  if (!names && !names.error().retriable) list_configured_at_ = pass.began + kPauseAfterRefusal;
-  if (!names || image == nullptr || !image->has_share_groups()) co_return;
-  std::erase_if(*names, [&](const std::string& name) {
-    const admin::ListedGroup* theirs = find_listed(pass.source_groups, name);
-    return !meta::follows_group(pass.link, name) ||
-           find_listed(pass.local_groups, name) != nullptr ||
-           (theirs != nullptr && !is_share_group(*theirs));
-  });
-  std::ranges::partition(*names,
-                         [&](const auto& name) { return image->group_configs(name).empty(); });
-  std::vector<Group> groups(std::min<std::size_t>(names->size(), kGroupsPerStepMax));
-  std::vector<io::Task<void>> tasks;
-  for (Group& group : groups) {
-    group = {.status = {.name = (*names)[tasks.size()]}, .here = GroupOffsets()};
-    tasks.push_back(copy_configs(pass, group));
-  }
-  co_await admin::run_all(std::move(tasks));
-}
-
 // This has no condition. If a worker without membership comes in between, it repeats some records.
 io::Task<void> GroupSync::commit_share_starts(Pass& pass, Group& group, bool are_own) {
   client::Positions starts;
@@ -160,7 +104,7 @@ io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
   std::vector<io::Task<void>> tasks;
   for (Group& group : groups) {
     if (group.status.is_share) {
-      if (!group.source.is_empty()) tasks.push_back(copy_configs(pass, group));
+      if (!group.source.is_empty()) tasks.push_back(follow_configs(pass, group));
       for (const bool are_own : {true, false})
         tasks.push_back(commit_share_starts(pass, group, are_own));
       continue;

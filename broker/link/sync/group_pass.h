@@ -108,6 +108,7 @@ struct GroupSync::Pass {
   std::vector<admin::ListedGroup> source_groups;  // These match the link's patterns.
   std::vector<admin::ListedGroup> local_groups;   // These are all, sorted by name.
   std::vector<FollowedGroup> followed;
+  std::set<std::string> used_share_groups;  // These read topics of the link at the source.
   std::vector<SkippedItem> skipped;
   bool is_complete = true;
   bool has_looked = false;

@@ -76,7 +76,7 @@ io::Task<GroupSync::Outcome> GroupSync::pass(meta::Link link,
     if (host_.image_for(pass.link) == nullptr)
       co_return Outcome{.result = std::unexpected(client::cancelled())};
   }
-  if (pass.is_complete) co_await copy_configs_of_unused_groups(pass);
+  if (pass.is_complete) co_await follow_configs_of_unused_groups(pass);
   // Otherwise the last complete pass's report stays, so that a promotion overlooks no group.
   if (pass.is_complete) {
     co_await await_results_of_lowered(pass);

@@ -132,8 +132,11 @@ class GroupSync {
                           OffsetHistory& otherwise);
   io::Task<void> commit(Pass& pass, std::vector<Group>& groups);
   io::Task<void> commit_share_starts(Pass& pass, Group& group, bool are_own);
-  io::Task<void> copy_configs(Pass& pass, Group& group);
-  io::Task<void> copy_configs_of_unused_groups(Pass& pass);
+  io::Task<void> follow_configs(Pass& pass, Group& group);
+  io::Task<void> follow_configs_of_unused_groups(Pass& pass);
+  io::Task<void> follow_configs_of_unused(Pass& pass, std::string name, bool is_promoted);
+  // Names the configs that differ afterwards. It fails only if a later pass may do more.
+  io::Task<client::Try<void>> copy_configs(Pass& pass, std::string name, bool may_change);
   io::Task<void> count_members(Pass& pass);
   void finish(Pass& pass);
 

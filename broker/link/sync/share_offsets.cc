@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "broker/link/core/share_configs.h"
 #include "common/admin/requests.h"
 #include "common/base/return_if_error.h"
 #include "common/config/def.h"
@@ -67,7 +66,8 @@ io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, 
   CO_RETURN_IF_ERROR(admin::accepted(subject, theirs->results.front().error_code));
   meta::Configs configs;
   for (const auto& each : theirs->results.front().configs) {
-    const bool reads_committed = each.name == kShareIsolationKey && each.value == "read_committed";
+    const bool reads_committed =
+        each.name == "share.isolation.level" && each.value == "read_committed";
     if (each.value && (each.config_source == kDynamicGroupConfig || reads_committed))
       configs.emplace(each.name, *each.value);
   }
@@ -76,12 +76,15 @@ io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, 
 
 io::Task<client::Try<void>> set_share_configs(client::Client& local, std::string group,
                                               meta::Configs configs) {
+  constexpr std::int8_t kDelete = 1;
   const std::string subject = "configs of group " + group;
   wire::IncrementalAlterConfigsRequest change;
   change.resources.push_back(
       {.resource_type = std::to_underlying(config::Resource::kGroup), .resource_name = group});
-  for (const auto& [key, value] : configs)
+  for (const auto& [key, value] : configs) {
     change.resources.back().configs.push_back({.name = key, .value = value});
+    if (value.empty()) change.resources.back().configs.back().config_operation = kDelete;
+  }
   const auto done = admin::decode<wire::IncrementalAlterConfigsResponse>(co_await admin::send(
       local, admin::message(client::Target::any(), std::move(change)), local.deadline()));
   if (!done) co_return std::unexpected(done.error());

@@ -21,6 +21,7 @@ io::Task<client::Try<std::vector<std::string>>> list_configured_groups(client::C
 // Returns the configs that are set for the group, and an isolation level of read_committed even if
 // that is the default. The clients outlive these tasks.
 io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group);
+// An empty value deletes its config.
 io::Task<client::Try<void>> set_share_configs(client::Client& local, std::string group,
                                               meta::Configs configs);
 

@@ -70,6 +70,12 @@ constexpr Def kDefs[] = {
      .default_at_any_level = true,
      .documentation = "The topic that receives the records that a share group rejects or gives up. "
                       "If it is empty, they are only archived."},
+    {.name = "moldau.link.copied.configs",
+     .type = Type::kString,
+     .default_value = "",
+     .level = 11,
+     .documentation = "Checksums of the configs that a cluster link has copied to the group. The "
+                      "link sets it, and follows only the configs that still have those values."},
     {.name = "moldau.share.dead.letter.copy.principal",
      .type = Type::kString,
      .default_value = "",

@@ -28,6 +28,7 @@ using std::chrono::seconds;
 constexpr const char* kReportGroup = "report";
 // The second cluster has a topic and a group of this name, on which the shop's user has no rights.
 constexpr const char* kPayroll = "payroll";
+constexpr const char* kLocksKey = "share.partition.max.record.locks";
 
 // Runs one link from the primary to the standby, until the two have changed places.
 class Switchover {
@@ -95,8 +96,9 @@ class Switchover {
       const auto status = attend();
       for (int i = 0; status && i < status->sync().skipped_size(); ++i) {
         const auto& skipped = status->sync().skipped(i);
-        // The operator changes some configs in only one cluster, which the link merely names.
-        if (skipped.kind() == "group" || skipped.reason().contains("cannot be copied"))
+        // A former primary keeps the configs that were set there, which the link merely names.
+        if (skipped.kind() == "group" || skipped.reason().contains("cannot be copied") ||
+            (skipped.kind() == "group-config" && !is_reverse_))
           return skipped.name() + ": " + skipped.reason();
       }
       const auto age_ms = status ? admin::groups_age_ms(*status) : std::nullopt;
@@ -251,6 +253,10 @@ class Switchover {
     if (run_.features.transactions && random_.chance(1, 3)) promote_beside_open_transaction();
     run_.stop(run_.applications());
     if (forwards_) run_.move_shop(target_);
+    const bool changes_queue = run_.features.queues && !is_reverse_;
+    if (changes_queue)
+      run_.configure(source_, {admin::ConfigResource::Kind::kGroup, kWorkerGroup},
+                     {{kLocksKey, "101"}});
     base::Instant began = world_.now();
     bool is_interrupted = random_.chance(1, 3);
     run_.await("the topics are not promoted", [&] {
@@ -264,6 +270,8 @@ class Switchover {
       return why;
     });
     check_report("the promotion has succeeded");
+    if (changes_queue && target_.image().group_configs(kWorkerGroup).at(kLocksKey) != "101")
+      run_.facts.wrong("the promotion has succeeded, but the queue has an earlier config");
     for (const std::string& topic : run_.features.topics()) {
       for (Write* write : run_.ledger.writes_to(topic)) write->is_at_both_sites = !forwards_;
     }
@@ -384,8 +392,6 @@ void switch_regions(Deployment& run) {
     run.heal();
     there.delete_link();
     match_partition_counts(run);
-    // A new leader reports the remote records that the reversal has discarded.
-    run.expected_losses.insert(meta::LossKind::kCut);
     Switchover(run, true).run();
   }
   run.set_regions(*run.primary, nullptr);
