@@ -67,7 +67,10 @@ io::Task<CopyResult<ManifestRebuild::Plan>> ManifestRebuild::plan() {
     if (stamp > newest && counts(stamp.generation, INT64_MAX) && each.start.value() < INT64_MAX)
       expected.end = std::max(expected.end, each.start + 1);
   }
-  co_return co_await plan_of(chain.finish(epochs, expected), epochs);
+  auto planned = co_await plan_of(chain.finish(epochs, expected), epochs);
+  // A leader uploads nothing until it has settled a resync.
+  if (planned && newest == earlier.name) planned->discarded_from = earlier.discarded_from;
+  co_return planned;
 }
 
 io::Task<CopyResult<ManifestRebuild::Plan>> ManifestRebuild::plan_of(
@@ -176,7 +179,8 @@ Manifest ManifestRebuild::manifest_of(const Plan& plan, const ManifestName& name
                     .written_ms = now,
                     .cut_ms = std::max(now, expected_.backup_ms),
                     .start = plan.start,
-                    .end = plan.start};
+                    .end = plan.start,
+                    .discarded_from = plan.discarded_from};
   const auto next_id = [&] {
     return stamped_id(name, static_cast<std::uint32_t>(view_.services.random.next()));
   };

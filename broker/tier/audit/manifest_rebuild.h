@@ -23,6 +23,7 @@ class ManifestRebuild {
     std::vector<RemoteSegment> segments;
     std::vector<RemoteEpoch> epochs;
     std::vector<OffsetRange> holes;
+    std::optional<base::Offset> discarded_from{};
 
     base::Offset end() const { return segments.empty() ? start : segments.back().end; }
   };

@@ -22,6 +22,17 @@ TEST(ManifestRebuild, WritesWhatTheLeaderHad) {
   EXPECT_EQ(prefix.check({.rebuilds = true}), "");
 }
 
+// Goal: what a resync was discarding is named, and does not return with a rebuild.
+TEST(ManifestRebuild, KeepsTheOffsetOfAnUnfinishedResync) {
+  TestPrefix prefix(3);
+  prefix.manifest.discarded_from = base::Offset(10);
+  prefix.commit();
+  EXPECT_EQ(prefix.check(), "unfinished-resync");
+  prefix.bucket.objects[prefix.keys.manifest(prefix.next_name())].bytes = "damaged";
+  prefix.check({.rebuilds = true});
+  EXPECT_EQ(prefix.newest().discarded_from, base::Offset(10));
+}
+
 // Goal: a long manifest gets pages, and a lost page is repaired too.
 TEST(ManifestRebuild, WritesPages) {
   TestPrefix prefix(kPageEntries + 2);

@@ -166,6 +166,14 @@ class PartitionAudit {
                                        std::to_string(manifest_->end.value()) + " on."});
       }
     }
+    if (const base::Offset end = manifest_->end,
+        from = std::max(manifest_->start, manifest_->discarded_from.value_or(end));
+        from < end) {
+      findings.push_back({.kind = "unfinished-resync",
+                          .message = "A restore leaves these records out, because a resync was "
+                                     "discarding them. A failover may have kept them.",
+                          .offsets = OffsetRange{from, end}});
+    }
     co_await check_segments(findings);
     co_return findings;
   }

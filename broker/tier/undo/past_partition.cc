@@ -9,6 +9,7 @@
 #include "broker/tier/undo/segment_scan.h"
 #include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
+#include "common/text/when.h"
 
 namespace broker::tier {
 namespace {
@@ -49,7 +50,11 @@ class PastSearch {
       if (!newest && !newest.error().is_lost_object()) co_return std::unexpected(newest.error());
       if (newest && newest->cut_ms <= time_ms_ && query_.end_max >= std::max(query_.end_min, end_))
         end_max_ = query_.end_max;
+      // A failover has kept the records that a resync was about to discard.
+      if (newest && !newest->discarded_from && newest->cut_ms == past_.manifest.cut_ms)
+        past_.manifest.discarded_from.reset();
     }
+    const bool is_resynced = leave_out_discarded();
     end_max_ = std::min(end_max_, std::max(query_.replaced_from, end_));
     for (; !names->empty() && past_.end == PastPartition::End::kOpen; names->pop_back()) {
       auto later = co_await context_.insist([&] { return read_later(names->back()); });
@@ -61,7 +66,7 @@ class PastSearch {
     }
     const auto is_cut = co_await cut_at_end();
     CO_RETURN_IF_ERROR(is_cut);
-    if (end_ >= query_.replaced_from) past_.end = PastPartition::End::kDiverged;
+    if (is_resynced || end_ >= query_.replaced_from) past_.end = PastPartition::End::kDiverged;
     add_given_up();
     co_return std::move(past_);
   }
@@ -81,6 +86,20 @@ class PastSearch {
     }
     if (start < manifest.start) past_.missing.push_back({start, manifest.start, kUnlistedRecords});
     co_return CopyResult<>();
+  }
+
+  // The log was truncated only after the manifest that announces it was written.
+  bool leave_out_discarded() {
+    Manifest& manifest = past_.manifest;
+    const base::Offset from = std::max(manifest.start, manifest.discarded_from.value_or(end_));
+    if (from >= end_ || manifest.written_ms >= time_ms_) return false;
+    past_.missing.push_back({from, end_,
+                             "A resync was discarding these records. A restore to " +
+                                 text::format_when(manifest.written_ms) + " has them."});
+    end_ = from;
+    if (from == manifest.start || manifest.find(from)->start == from) cut(manifest, from);
+    past_.end = PastPartition::End::kDiverged;
+    return true;
   }
 
   // Returns the generation's manifests back to the one that was loaded, newest first.

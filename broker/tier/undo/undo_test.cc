@@ -162,6 +162,20 @@ TEST_F(Undo, DoesNotContinueWithRecordsFromAfterACut) {
   EXPECT_EQ(found.end, End::kDiverged);
 }
 
+TEST_F(Undo, LeavesOutWhatAResyncWasDiscarding) {
+  upload(2);
+  for (const std::int64_t from : {0, 10, 13}) {
+    manifest.discarded_from = base::Offset(from);
+    commit(250 + from);
+    EXPECT_EQ(past(300).manifest.end.value(), from);
+    EXPECT_EQ(ranges(past(300).missing), (Ranges{{from, 20}}));
+    EXPECT_EQ(past(250 + from).manifest.end.value(), 20);
+  }
+  manifest.discarded_from.reset();
+  commit(400);
+  EXPECT_EQ(past(300).manifest.end.value(), 20) << "a failover has kept the records";
+}
+
 TEST_F(Undo, DoesNotContinueWithRecordsFromAfterAnUncleanElection) {
   upload(2);
   replaced_from = base::Offset(13);
