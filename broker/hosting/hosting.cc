@@ -180,6 +180,7 @@ PartitionRole Hosting::role_of(const meta::Topic& topic, std::int32_t index) con
       .shared_ids_end = base::ProducerId(is_promoted ? node_.image()->shared_range_end() : 0),
       .restored_epoch = is_restored ? std::optional(topic.tier.restored_epoch) : std::nullopt,
       .has_left_tiering = replica != nullptr && has_left_tiering(*replica, topic, disk_),
+      .has_bucket = node_.config.tier->has_bucket(),
       .is_current = is_current_};
 }
 

@@ -1,5 +1,6 @@
 #include "broker/partition/partition_tiers.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -44,11 +45,11 @@ TierState PartitionTiers::state() {
   state.end = locked.log->end_offset();
   state.truncations = locked.log->truncations();
   state.local_bytes = locked.log->size_bytes();
-  if (!state.is_tiered) return state;
   if (const auto* mirror = locked.state.as<ReplicaState::LeadingMirror>()) {
     state.rewind_to = mirror->rewind_to;
     if (locked.state.role().is_resyncing) state.discard_from = mirror->discard_from;
   }
+  if (!state.is_tiered) return state;
   if (reported_in_ == state.leader_epoch) {
     state.awaits_cut = report_.agrees_after != state.truncations;
     if (report_.has_problem && MUTANT("tier-resync-ends-in-an-outage")) state.awaits_cut = false;
@@ -141,12 +142,14 @@ void PartitionTiers::reconcile(LockedPartition& locked) {
 bool PartitionTiers::defers_truncation(LockedPartition& locked, const Truncation& cut) const {
   auto* mirror = locked.state.as<ReplicaState::LeadingMirror>();
   if (mirror == nullptr) return false;
-  const base::Offset start = locked.log->start_offset();
+  const PartitionRole& role = locked.state.role();
+  // A manifest that is not cleared yet would count again if tiering is turned back on.
+  const bool has_manifest =
+      locked.config->remote_storage_enable || (role.has_left_tiering && role.has_bucket);
+  const base::Offset from = cut.empties ? std::min(locked.log->start_offset(), cut.to) : cut.to;
   bool defers = cut.is_remote;
   if (cut.is_remote) mirror->rewind_to = cut.to;
-  if (locked.state.role().is_resyncing && locked.config->remote_storage_enable &&
-      start < locked.log->end_offset()) {
-    const base::Offset from = cut.empties ? std::min(start, cut.to) : cut.to;
+  if (role.is_resyncing && has_manifest && from < locked.log->end_offset()) {
     const bool was_asked = std::exchange(mirror->discard_from, from) == from;
     defers = defers || !was_asked || reported_in_ != locked.state.leader_epoch() ||
              report_.may_discard_from != from;

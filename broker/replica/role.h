@@ -35,6 +35,7 @@ struct PartitionRole {
   std::optional<base::LeaderEpoch> restored_epoch;
   // The metadata records that tiering was turned off for this topic at least once.
   bool has_left_tiering = false;
+  bool has_bucket = false;  // The broker has one.
   // The metadata has this process's registration, so its ISR does not mean an earlier process.
   bool is_current = true;
 };

@@ -211,6 +211,7 @@ void MirrorSet::cut(Items::iterator at, const TruncationReason& reason,
     if (outcome.kind == Followed::Kind::kFailed) {
       return halt(found, Reported::STORAGE, "The log cannot be truncated: " + outcome.why + ".");
     }
+    if (outcome.kind == Followed::Kind::kStale) found->second.ranged_attempt = 0;
     if (outcome.kind == Followed::Kind::kTruncated) {
       Item& shorter = found->second;
       shorter.backoff.reset();

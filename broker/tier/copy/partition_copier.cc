@@ -107,19 +107,27 @@ bool PartitionCopier::has_stored_discard() const {
   return manifest_->discarded_from == discard_from_ && (is_committed_ || !discard_from_);
 }
 
+// This is enough while nothing is uploaded.
+bool PartitionCopier::must_store_discard() const {
+  return discard_from_ && *discard_from_ < manifest_->end && !has_stored_discard();
+}
+
 Step PartitionCopier::leave_tiering(const TierState& state) {
   agrees_ = false;
   serve(nullptr);
   // The partition gives up its remote offsets by itself, and only then may their objects go.
   if (state.start < state.local_start) return Step::kNone;
   losses_.set_gaps({});
+  if (must_store_discard()) return after_claim(Step::kRewrite);
+  may_discard_from_ = state.discard_from;
   if (manifest_->start == manifest_->end || services_.objects.ownership.is_read_only())
     return Step::kNone;
   const auto log = read_log();
   if (!log) return Step::kNone;
   lower_copied(state, state.start);
   // After a rollback of the metadata, the manifest may be from a later period of tiering.
-  const Lineage lineage = has_agreed_ ? Lineage() : compare_lineage(*manifest_, *log);
+  const bool is_known = has_agreed_ || manifest_->discarded_from;
+  const Lineage lineage = is_known ? Lineage() : compare_lineage(*manifest_, *log);
   if (lineage.kind == Lineage::Kind::kBehind) return Step::kNone;
   if (lineage.kind != Lineage::Kind::kDiverged || !is_claimed_) return after_claim(Step::kClear);
   diverged_at_ = lineage.offset;
@@ -150,7 +158,8 @@ Step PartitionCopier::reconcile(const TierState& state) {
       has_agreed_ || has_discarded || discarded_from <= log->end ||
       (partition_->is_mirror() && !state.awaits_manifest && log->end > base::Offset(0));
   const Lineage lineage = compare_lineage(*manifest_, *log);
-  if (lineage.kind == Lineage::Kind::kBehind && discarded_from < manifest_->end)
+  if (lineage.kind == Lineage::Kind::kBehind && discarded_from < manifest_->end &&
+      (log->end == base::Offset(0) || !services_.objects.ownership.is_read_only()))
     return drop_discarded();
   if (services_.objects.ownership.is_read_only()) return serve_read_only(state, lineage);
   if (lineage.kind != Lineage::Kind::kBehind) partition_->tiers.end_manifest_wait(epoch_);
@@ -189,7 +198,6 @@ Step PartitionCopier::reconcile(const TierState& state) {
 // first and kept those records. A loss therefore tells how to get them back.
 Step PartitionCopier::drop_discarded() {
   diverged_at_ = manifest_->discarded_from.value_or(manifest_->end);
-  if (services_.objects.ownership.is_read_only()) return Step::kShorten;
   partition_->tiers.hold_for_manifest(epoch_);
   return partition_->is_mirror() || losses_.record_cut(*manifest_, diverged_at_) ? Step::kShorten
                                                                                  : Step::kNone;
@@ -200,8 +208,7 @@ Step PartitionCopier::accept_manifest(const TierState& state) {
   serve(manifest_);
   if (!pass_gap(state)) {
     // A new manifest would hide one that somebody brings back, which matters only for kept records.
-    if (discard_from_ && *discard_from_ < manifest_->end && !has_stored_discard())
-      return after_claim(Step::kRewrite);
+    if (must_store_discard()) return after_claim(Step::kRewrite);
     may_discard_from_ = state.discard_from;
     report_gap(state);
     return Step::kNone;
@@ -279,9 +286,6 @@ void PartitionCopier::serve(std::shared_ptr<const Manifest> manifest) {
 }
 
 void PartitionCopier::publish(const TierState& state) {
-  if (!state.is_tiered) return services_.table.erase({status_.topic_id, status_.partition});
-  const base::WallMs now = services_.clock.wall_ms();
-  const base::Offset from = std::max(state.local_start, state.copied.value_or(state.start));
   const Ownership& ownership = services_.objects.ownership;
   partition_->tiers.report(
       epoch_,
@@ -291,6 +295,9 @@ void PartitionCopier::publish(const TierState& state) {
        .has_problem = !status_.error.empty(),
        .agrees_after = is_within_log_ ? std::optional(truncations_) : std::nullopt,
        .may_discard_from = may_discard_from_});
+  if (!state.is_tiered) return services_.table.erase({status_.topic_id, status_.partition});
+  const base::WallMs now = services_.clock.wall_ms();
+  const base::Offset from = std::max(state.local_start, state.copied.value_or(state.start));
   status_.lag_bytes = state.uncopied_bytes;
   status_.lag_ms = 0;
   if (state.closed_at && due_end(state) > from) {

@@ -133,6 +133,7 @@ class PartitionCopier {
   Step drop_discarded();
   Step accept_manifest(const TierState& state);
   bool has_stored_discard() const;
+  bool must_store_discard() const;
   Step keep_up(const TierState& state);
   Step after_claim(Step step) const { return is_claimed_ ? step : Step::kClaim; }
   void lower_copied(const TierState& state, base::Offset copied);

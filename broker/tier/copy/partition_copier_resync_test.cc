@@ -19,12 +19,14 @@ class ResyncedCopy : public broker::test::Copying {
   }
 
   // The bucket has the offsets below 6.
-  broker::test::TestCopier& begin_resync() {
+  broker::test::TestCopier& begin_resync(std::int16_t level = base::kLevelMax) {
     copy_first(8);
     role.is_mirror = role.is_resyncing = true;
     elect_uncleanly(1);
     EXPECT_TRUE(awaits_cut());
     auto& copier = start_copier();
+    copier.feature_version = level;
+    if (level < base::kLossLevel) copier.ownership.revoke("The bucket refuses writes.");
     run(copier);
     EXPECT_FALSE(awaits_cut());
     return copier;
@@ -32,8 +34,7 @@ class ResyncedCopy : public broker::test::Copying {
 
   // The log is truncated after the broker's lease has run out.
   broker::test::TestCopier& discard_from(int offset, std::int16_t level = base::kLevelMax) {
-    auto& copier = begin_resync();
-    copier.feature_version = level;
+    auto& copier = begin_resync(level);
     truncate_at(offset);
     run(copier);
     copier.ownership.revoke("The bucket refuses writes.");
@@ -58,6 +59,30 @@ TEST_F(ResyncedCopy, DiscardsNothingUntilTheManifestSaysSo) {
     run(copier);
   }
   EXPECT_EQ(extent(), "0 0 8");
+}
+
+// Goal: the manifest from before does not count when tiering is turned on again.
+TEST_F(ResyncedCopy, WaitsForTheBucketAfterLeavingTiering) {
+  const auto set_tiered = [this](bool is_tiered) {
+    config = std::make_shared<config::TopicConfig>(*config);
+    config->remote_storage_enable = is_tiered;
+    apply_config();
+  };
+  role.has_left_tiering = role.has_bucket = true;
+  auto& copier = begin_resync();
+  copier.ownership.revoke("The bucket refuses writes.");
+  set_tiered(false);
+  truncate_at(3);
+  run(copier);
+  EXPECT_EQ(extent(), "0 0 8");
+  copier.ownership.grant(base::Instant::max());
+  run(copier);
+  truncate_at(3);
+  run(copier);
+  set_tiered(true);
+  fail_over();
+  run(start_copier());
+  EXPECT_EQ(extent(), "0 0 3");
 }
 
 // Goal: a leader that knows nothing of the resync does not take the records back.

@@ -22,7 +22,7 @@ bool has_finished(const PartitionReport* report, const meta::Topic& topic) {
 
 // Until its manifest is cut, a new leader would take the truncated records back from the bucket.
 bool may_await_bucket(const meta::Topic& topic, const MirrorReports& known) {
-  if (!topic.is_tiered()) return false;
+  if (!topic.is_tiered() && topic.tier.epoch == 0) return false;
   for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
     const PartitionReport* report = known.current(topic, index);
     if (report == nullptr || report->status.problem() == PartitionStatus::STORAGE) return true;
