@@ -296,10 +296,11 @@ void Redrive::add(client::BufferedProducer& producer, const DeadLetter& letter,
   if (original == nullptr && !letter.has_copy)
     return skip(letter, why_not_found(letter, producer.topic(), options_));
   if (original == nullptr && letter.is_undecided && !options_.sends_undecided)
-    return skip(letter,
-                origin_text(letter) +
-                    " is gone, and its transaction was undecided; --send-undecided sends the copy");
-  if (original == nullptr && !letter.is_aborted.has_value() && options_.skips_unverified)
+    return skip(letter, origin_text(letter) +
+                            " is gone, and its transaction was undecided; --from with "
+                            "--send-undecided sends the copy");
+  if (original == nullptr && !letter.is_aborted.has_value() && !letter.is_undecided &&
+      options_.skips_unverified)
     return skip(letter, origin_text(letter) + " is gone, and may have been aborted");
   if (options_.is_dry_run) return count_sent(letter, original != nullptr);
   client::OutgoingRecord record{
@@ -333,8 +334,8 @@ client::BufferedProducer& Redrive::producer_for(const client::TopicInfo& topic) 
 
 void Redrive::count_sent(const DeadLetter& letter, bool is_original) {
   ++(is_original ? outcome_.originals : outcome_.copies);
-  if (!is_original && !letter.is_aborted.has_value() && !letter.is_undecided)
-    ++outcome_.unverified_copies;
+  if (!is_original && !letter.is_aborted.has_value())
+    ++(letter.is_undecided ? outcome_.undecided_copies : outcome_.unverified_copies);
 }
 
 void Redrive::skip(const DeadLetter& letter, const std::string& reason) {

@@ -41,6 +41,7 @@ class Redrive {
     std::int64_t copies = 0;     // These were sent from the copy in the dead letter.
     // So many of the copies did not say whether their original was aborted.
     std::int64_t unverified_copies = 0;
+    std::int64_t undecided_copies = 0;  // These were made while their transaction was open.
     std::int64_t skipped = 0;  // These cannot be sent, and a later redrive does not try again.
     std::vector<std::string> reasons;  // They explain the first ones that were skipped.
   };

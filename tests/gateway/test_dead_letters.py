@@ -83,7 +83,8 @@ def aborted_records(stack: Stack, copies: bool) -> None:
           "the warnings of the redrive")
     equal(topic.values(), ["commit"] * (1 if copies else 2), "the committed records")
     if copies:
-        redrive("--from=beginning", "--send-undecided")
+        said = redrive("--from=beginning", "--send-undecided", "--skip-unverified")
+        check("1 undecided dead letter may be" in said, said)
         equal(topic.values(), ["commit", "commit", "open"], "the records with the option")
 
 

@@ -57,6 +57,10 @@ void report_redrive(const RedriveOptions& options, const std::string& topic,
         "headers and whether it was aborted are unknown; --skip-unverified leaves out such copies",
         counted(outcome.unverified_copies, "dead letter")));
   }
+  if (outcome.undecided_copies > 0) {
+    context.remark(fmt::format("warning: {} may be from aborted transactions",
+                               counted(outcome.undecided_copies, "undecided dead letter")));
+  }
   if (context.json()) {
     Json json;
     json["group"] = options.group;
@@ -139,10 +143,10 @@ void redrive_group(const RedriveOptions& options, Context& context) {
     report_redrive(options, topic, redrive, context);
   Cluster::value_of(good);
   if (outcome.skipped > 0) {
-    throw Failure(
-        fmt::format("{} cannot be sent", counted(outcome.skipped, "dead letter")),
-        fmt::format("they stay in topic {}, and only a redrive with --from tries them again",
-                    topic));
+    throw Failure(fmt::format("{} cannot be sent", counted(outcome.skipped, "dead letter")),
+                  fmt::format("they stay in topic {}, and only a redrive with --from tries them "
+                              "again; it also repeats the others from there on",
+                              topic));
   }
 }
 
