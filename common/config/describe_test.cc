@@ -85,7 +85,7 @@ TEST(Describe, Broker) {
 // Goal: groups list their configs with the brokers' defaults. Method: session timeout.
 TEST(Describe, Group) {
   const auto entries = describe_group({}, {});
-  EXPECT_EQ(entries.size(), 33u);
+  EXPECT_EQ(entries.size(), 34u);
   const Entry& timeout = entry(entries, "consumer.session.timeout.ms");
   EXPECT_EQ(timeout.value, "45000");
   EXPECT_EQ(timeout.synonyms, (std::vector<EntrySynonym>{{"group.consumer.session.timeout.ms",

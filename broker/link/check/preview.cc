@@ -6,6 +6,7 @@
 #include "broker/link/core/limits.h"
 #include "broker/link/core/link_preview.h"
 #include "broker/link/sync/acl_names.h"
+#include "broker/link/sync/share_offsets.h"
 #include "common/admin/requests.h"
 #include "common/admin/tiers.h"
 #include "common/client/offsets.h"
@@ -247,6 +248,16 @@ io::Task<void> count_bytes_to_copy(const CheckCall& call, PreviewState& state) {
   }
 }
 
+io::Task<void> read_share_configs_to_preview(const CheckCall& call, PreviewState& state,
+                                             std::string group) {
+  if (const auto read = co_await read_share_configs(call.source(), group, {}); !read)
+    state.warn("The configs of share groups, which need DescribeConfigs on them,", read.error());
+  if (const auto listed = co_await list_configured_groups(call.source()); !listed) {
+    state.warn("The list of unused share groups, which needs DescribeConfigs on the cluster,",
+               listed.error());
+  }
+}
+
 // Every broker checks the permission before it says that it is not a group's coordinator.
 io::Task<void> read_groups_to_preview(const CheckCall& call, PreviewState& state) {
   if (call.link.groups.empty()) co_return;
@@ -259,6 +270,11 @@ io::Task<void> read_groups_to_preview(const CheckCall& call, PreviewState& state
     state.facts.groups.push_back(group.name);
     if (meta::follows_group(call.link, group.name)) names.insert(group.name);
   }
+  const auto queue = std::ranges::find_if(listed->groups, [&](const admin::ListedGroup& each) {
+    return is_share_group(each) && names.contains(each.name);
+  });
+  if (queue != listed->groups.end())
+    co_await read_share_configs_to_preview(call, state, queue->name);
   while (!names.empty()) {
     wire::DescribeGroupsRequest request;
     while (!names.empty() && request.groups.size() < kVerifyPageSize)

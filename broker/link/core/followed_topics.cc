@@ -185,14 +185,16 @@ bool starts_tiering(const meta::Link& link, const meta::Topic* here, const Sourc
          (here == nullptr || !here->configs.contains("remote.storage.enable"));
 }
 
+config::BrokerLayers cluster_layers(const config::BrokerConfig& config, const meta::Image& image) {
+  return {.cluster = &image.cluster_configs(),
+          .controllers = &image.controller_configs(),
+          .given = &config.given,
+          .level = image.level()};
+}
+
 meta::Configs topic_defaults(const config::BrokerConfig& config, const meta::Image& image) {
-  // The dynamic values of single brokers are left out, so that every coordinator decides alike.
-  const config::BrokerLayers layers{.cluster = &image.cluster_configs(),
-                                    .controllers = &image.controller_configs(),
-                                    .given = &config.given,
-                                    .level = image.level()};
   meta::Configs defaults;
-  for (config::Entry& entry : config::describe_topic({}, layers)) {
+  for (config::Entry& entry : config::describe_topic({}, cluster_layers(config, image))) {
     if (entry.value) defaults.emplace(entry.name, std::move(*entry.value));
   }
   return defaults;

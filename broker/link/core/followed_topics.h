@@ -90,6 +90,8 @@ bool starts_tiering(const meta::Link& link, const meta::Topic* here, const Sourc
 
 // Returns the values that a topic without overrides has in this cluster.
 meta::Configs topic_defaults(const config::BrokerConfig& config, const meta::Image& image);
+// The dynamic values of single brokers are left out, so that every coordinator decides alike.
+config::BrokerLayers cluster_layers(const config::BrokerConfig& config, const meta::Image& image);
 
 struct FollowedConfigs {
   meta::Configs configs;  // The mirror should have these overrides, besides this cluster's own.

@@ -1,5 +1,6 @@
 #include "broker/link/core/share_configs.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <set>
 #include <string_view>
@@ -17,6 +18,7 @@ namespace {
 
 // The checksum of the source's cluster ID keeps two links from undoing each other's changes.
 constexpr const char* kSourceChecksumName = "source";
+constexpr const char* kMovedChecksumName = "moved";
 
 bool is_principal_key(std::string_view key) {
   return key == config::kDeadLetterPrincipalKey || key == config::kCopyPrincipalKey;
@@ -62,14 +64,27 @@ std::set<std::string> config_keys_of(const meta::Configs& a, const meta::Configs
   for (const auto& [key, value] : b) keys.insert(key);
   keys.erase(config::kCopiedConfigsKey);
   keys.erase(kSourceChecksumName);
+  keys.erase(kMovedChecksumName);
   return keys;
+}
+
+bool are_copied_from(const std::string& cluster_id, const meta::Configs& configs) {
+  return !cluster_id.empty() &&
+         effective_config(stored_config_checksums(configs), kSourceChecksumName) ==
+             config_checksum(cluster_id);
 }
 
 }  // namespace
 
 bool has_copied_configs(const meta::Link& link, const meta::Configs& here) {
-  return effective_config(stored_config_checksums(here), kSourceChecksumName) ==
-         config_checksum(link.source_cluster_id);
+  return are_copied_from(link.source_cluster_id, here);
+}
+
+meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Image& image) {
+  const auto defaults = config::ShareGroupConfig::resolve({}, cluster_layers(config, image));
+  return {{"share.isolation.level", "read_uncommitted"},
+          {"share.delivery.count.limit", std::to_string(defaults.delivery_count_limit)},
+          {"share.record.lock.duration.ms", std::to_string(defaults.record_lock_duration_ms)}};
 }
 
 ShareConfigCopy::ShareConfigCopy(const meta::Link& link, const meta::Image& image,
@@ -78,20 +93,48 @@ ShareConfigCopy::ShareConfigCopy(const meta::Link& link, const meta::Image& imag
       source_(std::move(source)),
       wanted_(source_),
       here_(std::move(here)),
-      checksums_(stored_config_checksums(here_)),
-      may_change_(image.level() >= base::kLossLevel &&
-                  (checksums_.empty() || has_copied_configs(link, here_))) {
+      may_change_(image.level() >= base::kLossLevel) {
+  if (has_copied_configs(link, here_)) {
+    checksums_ = stored_config_checksums(here_);
+  } else if (std::ranges::any_of(*image.links(), [&](const auto& other) {
+               return has_copied_configs(other.second, here_);
+             })) {
+    may_change_ = false;
+  }
+  if (link.reverse && are_copied_from(image.cluster_id().to_string(), source_))
+    returned_ = stored_config_checksums(source_);
+  const auto names_other_topic = [&](const meta::Configs& configs) {
+    const std::string name = effective_config(configs, config::kDeadLetterTopicKey);
+    const meta::Topic* topic = image.topic(name);
+    return !name.empty() && !(topic ? is_topic_of(link, topic) : meta::follows_topic(link, name));
+  };
+  has_own_dead_letters_ = !names_other_topic(here_);
   // The source's users must not write to this cluster's own topics.
-  const std::string name = effective_config(source_, config::kDeadLetterTopicKey);
-  const meta::Topic* topic = image.topic(name);
-  if (name.empty() || !(topic ? is_topic_of(link, topic) : meta::follows_topic(link, name)))
+  if (effective_config(source_, config::kDeadLetterTopicKey).empty() || names_other_topic(source_))
     std::erase_if(wanted_, [](const auto& each) { return is_dead_letter_key(each.first); });
+  if (checksums_.contains(kMovedChecksumName) && !link.reverse) on_moved();
+}
+
+// While the source has dead letters, deleting one of their configs restricts them, so that follows.
+void ShareConfigCopy::keep_deleted() {
+  const bool has_dead_letters = !effective_config(source_, config::kDeadLetterTopicKey).empty();
+  for (const auto& [key, value] : here_) {
+    if (is_dead_letter_key(key) ? !has_dead_letters : !source_.contains(key)) kept_.insert(key);
+  }
+}
+
+void ShareConfigCopy::on_moved() {
+  keep_deleted();
+  has_moved_ = true;
+  if (checksums_.empty()) may_change_ = false;
 }
 
 // A user gives a config back to the link by setting the source's value.
 bool ShareConfigCopy::is_followed(const Keys& keys) const {
   const std::string ours = joined_configs(here_, keys);
+  if (kept_.contains(keys.front())) return false;
   return effective_config(checksums_, keys.front()) == config_checksum(ours) ||
+         (!ours.empty() && effective_config(returned_, keys.front()) == config_checksum(ours)) ||
          (checksums_.contains(keys.front()) && ours == joined_configs(wanted_, keys));
 }
 
@@ -106,6 +149,7 @@ meta::Configs ShareConfigCopy::change_of(const std::vector<Keys>& all) const {
   meta::Configs change;
   meta::Configs checksums = checksums_;
   checksums[kSourceChecksumName] = source_checksum_;
+  checksums[kMovedChecksumName] = has_moved_ ? "1" : "";
   for (const Keys& keys : all) {
     for (const std::string& key : keys) change[key] = effective_config(wanted_, key);
     checksums[keys.front()] = config_checksum(joined_configs(wanted_, keys));
@@ -118,17 +162,21 @@ meta::Configs ShareConfigCopy::change_of(const std::vector<Keys>& all) const {
   return change;
 }
 
-// A request always has all four configs. The source's users thus lend their permissions to no topic
-// that somebody has chosen here meanwhile, and naming the topic removes no user.
+// A request that names a topic has all four configs. The source's users thus lend their permissions
+// to no topic that somebody has chosen here meanwhile, and naming the topic removes no user.
 meta::Configs ShareConfigCopy::dead_letter_change() const {
   const Keys topic{config::kDeadLetterTopicKey, config::kDeadLetterPrincipalKey};
   const Keys copies{config::kDeadLetterCopyKey, config::kCopyPrincipalKey};
-  if (!is_followed(topic) || (!needs_change(topic) && !needs_change(copies))) return {};
+  const auto enables_copies = [&](const meta::Configs& configs) {
+    return base::to_lower(effective_config(configs, copies.front())) == "true";
+  };
+  if (!has_own_dead_letters_ || (!needs_change(topic) && !needs_change(copies))) return {};
+  if (!is_followed(topic))
+    return enables_copies(here_) && !enables_copies(source_) ? change_of({copies})
+                                                             : meta::Configs();
   if (is_followed(copies)) return change_of({topic, copies});
   // Nobody has allowed copies into a topic that the link would be the first to name.
-  if (!checksums_.contains(topic.front()) &&
-      base::to_lower(effective_config(here_, copies.front())) == "true")
-    return {};
+  if (effective_config(here_, topic.front()).empty() && enables_copies(here_)) return {};
   meta::Configs change = change_of({topic});
   for (const std::string& key : copies) change[key] = effective_config(here_, key);
   return change;
@@ -137,10 +185,12 @@ meta::Configs ShareConfigCopy::dead_letter_change() const {
 meta::Configs ShareConfigCopy::next_change() const {
   if (!may_change_) return {};
   if (meta::Configs change = dead_letter_change(); !change.empty()) return change;
-  for (const std::string& key : config_keys_of(wanted_, checksums_)) {
+  std::set<std::string> keys = config_keys_of(wanted_, checksums_);
+  keys.merge(config_keys_of(here_, {}));
+  for (const std::string& key : keys) {
     if (!is_dead_letter_key(key) && needs_change({key})) return change_of({{key}});
   }
-  return {};
+  return has_moved_ == checksums_.contains(kMovedChecksumName) ? meta::Configs() : change_of({});
 }
 
 void ShareConfigCopy::on_applied(const meta::Configs& change) {

@@ -5,9 +5,11 @@
 // here stays as it is.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
+#include "common/config/broker_config.h"
 #include "common/meta/image.h"
 
 namespace broker {
@@ -15,10 +17,19 @@ namespace broker {
 // Returns whether the group has configs from the link's source.
 bool has_copied_configs(const meta::Link& link, const meta::Configs& here);
 
+// Returns this cluster's defaults for the configs that decide which jobs are delivered and given
+// up.
+meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Image& image);
+
 class ShareConfigCopy {
  public:
   ShareConfigCopy(const meta::Link& link, const meta::Image& image, meta::Configs source,
                   meta::Configs here);
+
+  // From then on a deletion at the source may only be clearing up, so the copies stay.
+  void keep_deleted();
+  // It does the same, and has it stored, because the group may have no members at the next pass.
+  void on_moved();
 
   // Returns the configs of the next request, or none if there is nothing to do. An empty value
   // deletes its config. Each request is about one config or about the dead letters, so that a
@@ -44,8 +55,13 @@ class ShareConfigCopy {
   meta::Configs source_;
   meta::Configs wanted_;  // These are the source's, without those that cannot be copied.
   meta::Configs here_;
+  std::set<std::string> kept_;
   meta::Configs checksums_;
+  // During a reversal, these are the source's checksums of what it has once copied from here.
+  meta::Configs returned_;
   bool may_change_ = false;
+  bool has_own_dead_letters_ = true;  // Otherwise their topic here is not one of the link's.
+  bool has_moved_ = false;
 };
 
 }  // namespace broker

@@ -25,8 +25,9 @@ class LinkShareConfigs : public testing::Test, protected TestLinkImage {
   }
 
   // Runs one pass, in which the value "bad" is refused. Returns the configs without the checksums.
-  Configs follow(const Configs& source) {
+  Configs follow(const Configs& source, bool has_members = false) {
     ShareConfigCopy copy(link, *image, source, here);
+    if (has_members) copy.on_moved();
     for (Configs change; !(change = copy.next_change()).empty();) {
       if (std::ranges::any_of(change, [](const auto& each) { return each.second == "bad"; })) {
         if (!copy.on_refused(change)) break;
@@ -105,6 +106,53 @@ TEST_F(LinkShareConfigs, FollowOnlyOneSource) {
   follow({{"a", "1"}});
   link.source_cluster_id = "other";
   EXPECT_EQ(follow({{"b", "1"}}), (Configs{{"a", "1"}}));
+}
+
+TEST_F(LinkShareConfigs, IgnoreTheChecksumsOfADeletedLink) {
+  link.source_cluster_id = "deleted";
+  follow({{"a", "1"}});
+  link.source_cluster_id = "source";
+  EXPECT_EQ(follow({{"b", "1"}}), (Configs{{"a", "1"}, {"b", "1"}}));
+}
+
+TEST_F(LinkShareConfigs, LeaveTheDeadLettersOfAnotherLink) {
+  add_topic("dlq.a", mirror("dlq.a"));
+  const Configs source{{kTopic, "dlq.a"}};
+  follow(source);
+  link.name = "second";
+  EXPECT_EQ(follow(source), source);
+}
+
+// Goal: clearing up the source changes nothing, even while the workers pause. Restrictions follow.
+TEST_F(LinkShareConfigs, StayWithAGroupThatHasMoved) {
+  const Configs source{{"a", "1"}, {kTopic, "dlq.a"}, {kCopies, "true"}};
+  follow(source);
+  follow(source, true);
+  EXPECT_EQ(follow({}), source);
+  EXPECT_EQ(follow({{kTopic, "dlq.a"}, {kUser, "User:a"}}),
+            (Configs{{"a", "1"}, {kTopic, "dlq.a"}, {kUser, "User:a"}}));
+}
+
+TEST_F(LinkShareConfigs, TurnCopiesOffUnderAPrincipalOfThisCluster) {
+  follow({{kTopic, "dlq.a"}, {kCopies, "true"}});
+  here[kUser] = "User:b";
+  EXPECT_EQ(follow({{kTopic, "dlq.a"}}), (Configs{{kTopic, "dlq.a"}, {kUser, "User:b"}}));
+}
+
+// Goal: a former primary gets what has changed at its standby, and follows it from then on.
+TEST_F(LinkShareConfigs, ReturnWithAReversal) {
+  const Configs original{{"a", "1"}, {"b", "1"}, {kTopic, "dlq.a"}, {kCopies, "true"}};
+  link.source_cluster_id = image->cluster_id().to_string();
+  follow(original);
+  Configs standby = std::exchange(here, original);
+  standby.erase(kCopies);
+  standby.erase("b");
+  standby[kUser] = "User:a";
+  link.source_cluster_id = "source";
+  link.reverse = true;
+  EXPECT_EQ(follow(standby), (Configs{{"a", "1"}, {kTopic, "dlq.a"}, {kUser, "User:a"}}));
+  link.reverse = false;
+  EXPECT_EQ(follow({{"a", "2"}}), (Configs{{"a", "2"}}));
 }
 
 TEST_F(LinkShareConfigs, AreOnlyNamedWhileNoChecksumCanBeStored) {

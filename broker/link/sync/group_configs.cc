@@ -1,8 +1,8 @@
 // Follows the configs of share groups in a pass of GroupSync. With this cluster's defaults, workers
 // would get aborted jobs, and rejected ones would be lost.
 //
-// The configs of a group that has moved or whose topics are promoted belong to this cluster, so
-// that clearing up the source does not change them.
+// Clearing up the source must not change a queue that is in use here. So deletions stop following
+// when the group has moved, and all changes when its topics are promoted.
 #include <algorithm>
 #include <chrono>
 #include <tuple>
@@ -17,7 +17,8 @@
 
 namespace broker {
 
-io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name, bool may_change) {
+io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name, ConfigSync how) {
+  const bool may_change = how != ConfigSync::kOnlyCompare;
   client::Try<void> result;
   std::set<std::string> named{config::kCopiedConfigsKey};
   const auto skip = [&](const std::string& key, std::string reason) {
@@ -27,11 +28,16 @@ io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name
     if (error.retriable && may_change) result = std::unexpected(error);
     skip(key, "It cannot be copied, so set it here: " + error.what + ".");
   };
-  const auto theirs = co_await read_share_configs(host_.source(), name);
-  const meta::ImagePtr image = host_.image_for(pass.link);
+  meta::ImagePtr image = host_.image_for(pass.link);
+  if (image == nullptr) co_return result;
+  const auto theirs =
+      co_await read_share_configs(host_.source(), name, share_defaults(host_.config(), *image));
+  image = host_.image_for(pass.link);
   if (!theirs) on_error("*", theirs.error());
   if (!theirs || image == nullptr) co_return result;
   ShareConfigCopy copy(pass.link, *image, *theirs, image->group_configs(name));
+  if (how == ConfigSync::kNoDeletions) copy.keep_deleted();
+  if (how == ConfigSync::kMoved) copy.on_moved();
   while (may_change) {
     const meta::Configs change = copy.next_change();
     if (change.empty()) break;
@@ -57,59 +63,83 @@ io::Task<void> GroupSync::follow_configs(Pass& pass, Group& group) {
   pass.used_share_groups.insert(name);
   const meta::ImagePtr image = host_.image_for(pass.link);
   if (image == nullptr) co_return;
-  const bool is_promoted = std::ranges::none_of(group.source.shared_topics, [&](const auto& each) {
-    return image->topic(each) != nullptr && image->topic(each)->is_mirror();
-  });
+  const auto is_mirror = [&](const std::string& topic) {
+    return image->topic(topic) != nullptr && image->topic(topic)->is_mirror();
+  };
+  const bool is_promoted = std::ranges::none_of(group.source.shared_topics, is_mirror);
   if (group.status.has_moved && is_promoted) co_return;
-  // A group that is selected only after the promotion gets its configs with its first offsets.
-  const bool may_change =
-      group.here && !group.status.has_moved && (!is_promoted || group.here->committed.empty());
-  if (!co_await copy_configs(pass, name, may_change)) group.mark_all_behind();
+  ConfigSync how = ConfigSync::kOnlyCompare;
+  if (group.status.has_moved && !pass.link.reverse) {
+    how = ConfigSync::kMoved;
+  } else if (group.here && (!is_promoted || group.here->committed.empty())) {
+    // A group that is selected only after the promotion gets its configs with its first offsets.
+    const bool has_only_mirrors =
+        !is_promoted && std::ranges::all_of(group.here->shared_topics, is_mirror);
+    how = has_only_mirrors ? ConfigSync::kAll : ConfigSync::kNoDeletions;
+  }
+  if (!co_await copy_configs(pass, name, how)) group.mark_all_behind();
 }
 
-io::Task<void> GroupSync::follow_configs_of_unused(Pass& pass, std::string name, bool is_promoted) {
-  bool has_moved = false;
+io::Task<void> GroupSync::follow_configs_of_unused(Pass& pass, std::string name, ConfigSync how) {
   if (const admin::ListedGroup* here = find_listed(pass.local_groups, name)) {
+    if (how == ConfigSync::kOnlyCompare) co_return;
     std::vector<admin::ListedGroup> asked{*here};
     const auto offsets =
         co_await read_group_offsets(host_.local(), std::move(asked), OffsetView::kStored);
-    has_moved = here->state != "Empty" || !offsets[0] || !offsets[0]->committed.empty();
+    if (here->state != "Empty") how = ConfigSync::kMoved;
+    // Its topics may be failed over, or those of another link.
+    if (!offsets[0] || !offsets[0]->committed.empty()) how = ConfigSync::kOnlyCompare;
   }
-  if (has_moved && is_promoted) co_return;
-  const auto done = co_await copy_configs(pass, std::move(name), !has_moved && !is_promoted);
+  const auto done = co_await copy_configs(pass, std::move(name), how);
   if (!done) pass.on_source_error(done.error());
 }
 
-// A queue whose workers have not run yet is in no list of groups, and needs its configs too. One
-// whose configs the source has all deleted is known only by the copies here.
-io::Task<void> GroupSync::follow_configs_of_unused_groups(Pass& pass) {
-  // The permission to list them is optional, and a source logs each denial.
-  constexpr std::chrono::minutes kPauseAfterRefusal{5};
-  if (pass.link.groups.empty()) co_return;
+// A queue whose workers have not run yet is in no list of groups, and needs its configs too.
+io::Task<std::set<std::string>> GroupSync::list_unused_groups(Pass& pass) {
+  // The permission is optional, and a source logs each denial.
+  constexpr std::chrono::minutes kPauseAfterRefusal{1};
   std::set<std::string> names;
   if (pass.began >= list_configured_at_) {
     const auto listed = co_await list_configured_groups(host_.source());
-    if (!listed && listed.error().retriable) co_return pass.on_source_error(listed.error());
-    if (!listed) list_configured_at_ = pass.began + kPauseAfterRefusal;
+    if (!listed && listed.error().retriable) pass.on_source_error(listed.error());
+    if (!listed && !listed.error().retriable) list_configured_at_ = pass.began + kPauseAfterRefusal;
     if (listed) names.insert(listed->begin(), listed->end());
   }
-  const meta::ImagePtr image = host_.image_for(pass.link);
-  if (image == nullptr || !image->has_share_groups()) co_return;
+  if (pass.began < list_configured_at_ && !pass.used_share_groups.empty()) {
+    pass.skip("*/*",
+              "The link's user needs DescribeConfigs on the source's cluster to find the share "
+              "groups whose workers have not run yet. The link asks again each minute.",
+              "group-config");
+  }
   std::erase_if(names, [&](const std::string& name) {
     const admin::ListedGroup* theirs = find_listed(pass.source_groups, name);
     const admin::ListedGroup* ours = find_listed(pass.local_groups, name);
     return ours != nullptr || (theirs != nullptr && !is_share_group(*theirs));
   });
+  co_return names;
+}
+
+io::Task<void> GroupSync::follow_configs_of_unused_groups(Pass& pass) {
+  if (pass.link.groups.empty()) co_return;
+  std::set<std::string> names = co_await list_unused_groups(pass);
+  const meta::ImagePtr image = host_.image_for(pass.link);
+  if (!pass.is_complete || image == nullptr || !image->has_share_groups()) co_return;
+  // A group whose configs the source has all deleted is known only by the copies here.
   for (const auto& [name, shared] : image->groups_with_configs()) {
     if (has_copied_configs(pass.link, image->group_configs(name))) names.insert(name);
   }
-  bool is_promoted = true;
-  for (const auto& [name, topic] : image->topics())
-    is_promoted = is_promoted && !(topic->is_mirror() && is_topic_of(pass.link, topic.get()));
+  // Such a group may be meant for any topic, also one of another link.
+  bool has_mirrors = false;
+  ConfigSync how = ConfigSync::kAll;
+  for (const auto& [name, topic] : image->topics()) {
+    if (topic->is_mirror() && is_topic_of(pass.link, topic.get())) has_mirrors = true;
+    if (topic->mirror && !topic->is_mirror()) how = ConfigSync::kNoDeletions;
+  }
+  if (!has_mirrors) how = ConfigSync::kOnlyCompare;
   std::vector<io::Task<void>> tasks;
   for (const std::string& name : names) {
     if (!meta::follows_group(pass.link, name) || pass.used_share_groups.contains(name)) continue;
-    tasks.push_back(follow_configs_of_unused(pass, name, is_promoted));
+    tasks.push_back(follow_configs_of_unused(pass, name, how));
     if (std::cmp_less(tasks.size(), kGroupsPerStepMax)) continue;
     co_await admin::run_all(std::exchange(tasks, {}));
     std::ignore = co_await host_.source().pause(std::ptrdiff_t{kGroupsPerStepMax} * kTimePerGroup);

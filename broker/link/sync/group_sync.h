@@ -99,6 +99,7 @@ class GroupSync {
   struct Group;
   struct Pass;
   struct Limits;
+  enum class ConfigSync : std::uint8_t { kAll, kNoDeletions, kMoved, kOnlyCompare };
 
   io::Task<client::Try<void>> lower_dropped_offsets(Pass& pass);
   Group lowered_group(const admin::ListedGroup& listed, GroupOffsets offsets,
@@ -134,9 +135,10 @@ class GroupSync {
   io::Task<void> commit_share_starts(Pass& pass, Group& group, bool are_own);
   io::Task<void> follow_configs(Pass& pass, Group& group);
   io::Task<void> follow_configs_of_unused_groups(Pass& pass);
-  io::Task<void> follow_configs_of_unused(Pass& pass, std::string name, bool is_promoted);
+  io::Task<std::set<std::string>> list_unused_groups(Pass& pass);
+  io::Task<void> follow_configs_of_unused(Pass& pass, std::string name, ConfigSync how);
   // Names the configs that differ afterwards. It fails only if a later pass may do more.
-  io::Task<client::Try<void>> copy_configs(Pass& pass, std::string name, bool may_change);
+  io::Task<client::Try<void>> copy_configs(Pass& pass, std::string name, ConfigSync how);
   io::Task<void> count_members(Pass& pass);
   void finish(Pass& pass);
 

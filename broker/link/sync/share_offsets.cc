@@ -52,7 +52,8 @@ io::Task<client::Try<std::vector<std::string>>> list_configured_groups(client::C
   co_return names;
 }
 
-io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group) {
+io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group,
+                                                        meta::Configs defaults) {
   constexpr std::int8_t kDynamicGroupConfig = 8;
   constexpr std::int8_t kGroup = std::to_underlying(config::Resource::kGroup);
   const std::string subject = "configs of group " + group;
@@ -66,9 +67,8 @@ io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, 
   CO_RETURN_IF_ERROR(admin::accepted(subject, theirs->results.front().error_code));
   meta::Configs configs;
   for (const auto& each : theirs->results.front().configs) {
-    const bool reads_committed =
-        each.name == "share.isolation.level" && each.value == "read_committed";
-    if (each.value && (each.config_source == kDynamicGroupConfig || reads_committed))
+    const bool differs = defaults.contains(each.name) && defaults[each.name] != each.value;
+    if (each.value && (each.config_source == kDynamicGroupConfig || differs))
       configs.emplace(each.name, *each.value);
   }
   co_return configs;

@@ -18,9 +18,10 @@ io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t
 
 // The list is empty if the source lacks the API.
 io::Task<client::Try<std::vector<std::string>>> list_configured_groups(client::Client& source);
-// Returns the configs that are set for the group, and an isolation level of read_committed even if
-// that is the default. The clients outlive these tasks.
-io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group);
+// Returns the configs that are set for the group, and the source's defaults that differ from
+// `defaults`. The clients outlive these tasks.
+io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group,
+                                                        meta::Configs defaults);
 // An empty value deletes its config.
 io::Task<client::Try<void>> set_share_configs(client::Client& local, std::string group,
                                               meta::Configs configs);

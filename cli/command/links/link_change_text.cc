@@ -153,7 +153,8 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
         link.sync().may_be_delayed_longer() ? "at least " : "",
         human_span(*age_ms + link.sync().offsets_delay_ms()));
   } else {
-    summary += " It is unknown when the groups' offsets were last read.";
+    summary +=
+        " It is unknown when the groups' offsets were last read, and whether their configs differ.";
   }
   if (!link.link().groups().empty())
     summary +=

@@ -96,7 +96,7 @@ class Switchover {
       const auto status = attend();
       for (int i = 0; status && i < status->sync().skipped_size(); ++i) {
         const auto& skipped = status->sync().skipped(i);
-        // A former primary keeps the configs that were set there, which the link merely names.
+        // A former primary keeps a change that its standby never got, which the link merely names.
         if (skipped.kind() == "group" || skipped.reason().contains("cannot be copied") ||
             (skipped.kind() == "group-config" && !is_reverse_))
           return skipped.name() + ": " + skipped.reason();
