@@ -120,8 +120,12 @@ Step PartitionCopier::leave_tiering(const TierState& state) {
   losses_.set_gaps({});
   if (must_store_discard()) return after_claim(Step::kRewrite);
   may_discard_from_ = state.discard_from;
-  if (manifest_->start == manifest_->end || services_.objects.ownership.is_read_only())
-    return Step::kNone;
+  if (services_.objects.ownership.is_read_only()) return Step::kNone;
+  // A mirror's log can go back, and would lose its first records when it is tiered again.
+  if (partition_->is_mirror() && manifest_->start == manifest_->end &&
+      manifest_->start > state.start)
+    return after_claim(Step::kClear);
+  if (manifest_->start == manifest_->end) return Step::kNone;
   const auto log = read_log();
   if (!log) return Step::kNone;
   lower_copied(state, state.start);

@@ -44,6 +44,12 @@ class ResyncedCopy : public broker::test::Copying {
     return copier;
   }
 
+  void set_tiered(bool is_tiered) {
+    config = std::make_shared<config::TopicConfig>(*config);
+    config->remote_storage_enable = is_tiered;
+    apply_config();
+  }
+
   void fail_over() {
     role.is_mirror = role.is_resyncing = false;
     elect(1);
@@ -63,11 +69,6 @@ TEST_F(ResyncedCopy, DiscardsNothingUntilTheManifestSaysSo) {
 
 // Goal: the manifest from before does not count when tiering is turned on again.
 TEST_F(ResyncedCopy, WaitsForTheBucketAfterLeavingTiering) {
-  const auto set_tiered = [this](bool is_tiered) {
-    config = std::make_shared<config::TopicConfig>(*config);
-    config->remote_storage_enable = is_tiered;
-    apply_config();
-  };
   role.has_left_tiering = role.has_bucket = true;
   auto& copier = begin_resync();
   copier.ownership.revoke("The bucket refuses writes.");
@@ -83,6 +84,20 @@ TEST_F(ResyncedCopy, WaitsForTheBucketAfterLeavingTiering) {
   fail_over();
   run(start_copier());
   EXPECT_EQ(extent(), "0 0 3");
+}
+
+// Goal: the start of an empty manifest goes back before the log's, which it would raise later.
+TEST_F(ResyncedCopy, LowersTheStartOfAClearedManifest) {
+  role.has_left_tiering = role.has_bucket = true;
+  auto& copier = begin_resync();
+  free_copied(leader());
+  set_tiered(false);
+  run(copier);
+  truncate_at(3);
+  run(copier);
+  EXPECT_EQ(extent(), "6 6 8");
+  const std::string& newest = bucket.objects.lower_bound(keys.manifests_folder())->second.bytes;
+  EXPECT_EQ(decode_manifest(newest).value().start, base::Offset(3));
 }
 
 // Goal: a leader that knows nothing of the resync does not take the records back.

@@ -252,6 +252,8 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
   trim(next, start);
   if (replaces_manifest_ || (is_edited_ && next.discarded_from))
     next.cut_ms = services_.clock.wall_ms();
+  // Without epochs, nothing would show later that this start is not that of the truncated log.
+  if (discard_from_ && next.start == next.end) clear(next, std::min(next.start, *discard_from_));
   next.discarded_from = discard_from_;
   return commit(std::move(next));
 }
