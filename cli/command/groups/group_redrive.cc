@@ -69,6 +69,7 @@ void report_redrive(const RedriveOptions& options, const std::string& topic,
     json["originals"] = outcome.originals;
     json["copies"] = outcome.copies;
     json["unverified_copies"] = outcome.unverified_copies;
+    json["undecided_copies"] = outcome.undecided_copies;
     json["skipped"] = outcome.skipped;
     json["remaining"] = redrive.unsent();
     return context.print_json(json);
