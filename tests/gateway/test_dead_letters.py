@@ -190,6 +190,9 @@ def permissions(stack: Stack) -> None:
 
     for api in "AlterConfigs", "IncrementalAlterConfigs":
         equal(configure(api, {NAME: "dlq.foreign"}), 29, f"the error of {api} without Write")
+    for api, code in ("AlterConfigs", 0), ("IncrementalAlterConfigs", 31):
+        equal(configure(api, {"moldau.link.copied.configs": "source:1"}), code, f"the error of {api} with checksums")
+        check("source:1" not in commands.run("config", "get", "group", group), "a user has set a link's checksums")
     equal(configure("AlterConfigs", {NAME: "dlq.own", COPY: "true", PRINCIPAL: "User:alice from ::1"}), 0, "the error")
     reject_in("letters-first")
     equal(letters.values(), [], "the copies without Read")

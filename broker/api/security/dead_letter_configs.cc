@@ -70,8 +70,8 @@ void name_dead_letter_principal(const Context& context, std::vector<Config>& con
   }
 }
 
-// A user who changed the checksums would keep a link from restricting the dead letters.
-// AlterConfigs replaces their principal too, and its callers send back all that they have read.
+// A user who changed the checksums could keep a link from restricting the dead letters. Callers of
+// AlterConfigs send back all that they have read, so there the checksums are dropped instead.
 template <class Config>
 bool changes_link_checksums(const std::vector<Config>& configs) {
   return IncrementalConfig<Config> && std::ranges::any_of(configs, [](const Config& each) {
@@ -105,6 +105,9 @@ void guard_dead_letter_configs(Context& context, auto& request, auto& reply) {
                 });
   for (auto& asked : request.resources) {
     if (asked.resource_type != kGroupResource) continue;
+    std::erase_if(asked.configs, [&](const auto& each) {
+      return each.name == config::kCopiedConfigsKey && !context.may.everything();
+    });
     const auto [topic, enables_copies] = dead_letter_change(asked.configs);
     name_dead_letter_principal(context, asked.configs, config::kDeadLetterPrincipalKey,
                                topic.has_value(), topic != "");

@@ -37,6 +37,10 @@ std::string effective_config(const meta::Configs& configs, std::string_view key)
   return is_principal_key(key) && value == config::kUnrestrictedPrincipal ? "" : std::string(value);
 }
 
+bool enables_copies(const meta::Configs& configs) {
+  return base::to_lower(effective_config(configs, config::kDeadLetterCopyKey)) == "true";
+}
+
 // Returns an empty text if none of the configs is set.
 std::string joined_configs(const meta::Configs& configs, const std::vector<std::string>& keys) {
   std::string all;
@@ -88,12 +92,14 @@ meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Ima
 }
 
 ShareConfigCopy::ShareConfigCopy(const meta::Link& link, const meta::Image& image,
-                                 meta::Configs source, meta::Configs here)
+                                 SourceShareConfigs source, meta::Configs here)
     : source_checksum_(config_checksum(link.source_cluster_id)),
-      source_(std::move(source)),
+      source_(std::move(source.values)),
+      default_keys_(std::move(source.default_keys)),
       wanted_(source_),
       here_(std::move(here)),
-      may_change_(image.level() >= base::kLossLevel) {
+      may_change_(image.level() >= base::kLossLevel),
+      is_reversing_(link.reverse) {
   if (has_copied_configs(link, here_)) {
     checksums_ = stored_config_checksums(here_);
   } else if (std::ranges::any_of(*image.links(), [&](const auto& other) {
@@ -115,12 +121,18 @@ ShareConfigCopy::ShareConfigCopy(const meta::Link& link, const meta::Image& imag
   if (checksums_.contains(kMovedChecksumName) && !link.reverse) on_moved();
 }
 
-// While the source has dead letters, deleting one of their configs restricts them, so that follows.
+// While the source has dead letters, turning their copies off follows, because that restricts them.
 void ShareConfigCopy::keep_deleted() {
-  const bool has_dead_letters = !effective_config(source_, config::kDeadLetterTopicKey).empty();
+  const auto is_deleted = [&](const std::string& key) {
+    return !effective_config(here_, key).empty() &&
+           (effective_config(source_, key).empty() || default_keys_.contains(key));
+  };
   for (const auto& [key, value] : here_) {
-    if (is_dead_letter_key(key) ? !has_dead_letters : !source_.contains(key)) kept_.insert(key);
+    if (is_deleted(is_dead_letter_key(key) ? config::kDeadLetterTopicKey : key)) kept_.insert(key);
   }
+  if (is_deleted(config::kDeadLetterPrincipalKey)) kept_.insert(config::kDeadLetterTopicKey);
+  if (is_deleted(config::kCopyPrincipalKey) && enables_copies(source_))
+    kept_.insert(config::kDeadLetterCopyKey);
 }
 
 void ShareConfigCopy::on_moved() {
@@ -134,7 +146,8 @@ bool ShareConfigCopy::is_followed(const Keys& keys) const {
   const std::string ours = joined_configs(here_, keys);
   if (kept_.contains(keys.front())) return false;
   return effective_config(checksums_, keys.front()) == config_checksum(ours) ||
-         (!ours.empty() && effective_config(returned_, keys.front()) == config_checksum(ours)) ||
+         (ours.empty() ? is_reversing_
+                       : effective_config(returned_, keys.front()) == config_checksum(ours)) ||
          (checksums_.contains(keys.front()) && ours == joined_configs(wanted_, keys));
 }
 
@@ -167,9 +180,6 @@ meta::Configs ShareConfigCopy::change_of(const std::vector<Keys>& all) const {
 meta::Configs ShareConfigCopy::dead_letter_change() const {
   const Keys topic{config::kDeadLetterTopicKey, config::kDeadLetterPrincipalKey};
   const Keys copies{config::kDeadLetterCopyKey, config::kCopyPrincipalKey};
-  const auto enables_copies = [&](const meta::Configs& configs) {
-    return base::to_lower(effective_config(configs, copies.front())) == "true";
-  };
   if (!has_own_dead_letters_ || (!needs_change(topic) && !needs_change(copies))) return {};
   if (!is_followed(topic))
     return enables_copies(here_) && !enables_copies(source_) ? change_of({copies})
@@ -179,6 +189,9 @@ meta::Configs ShareConfigCopy::dead_letter_change() const {
   if (effective_config(here_, topic.front()).empty() && enables_copies(here_)) return {};
   meta::Configs change = change_of({topic});
   for (const std::string& key : copies) change[key] = effective_config(here_, key);
+  // Whoever has enabled the copies here may have done so as the principal that is replaced.
+  if (enables_copies(here_) && change[copies.back()].empty())
+    change[copies.back()] = effective_config(here_, topic.back());
   return change;
 }
 

@@ -21,9 +21,14 @@ bool has_copied_configs(const meta::Link& link, const meta::Configs& here);
 // up.
 meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Image& image);
 
+struct SourceShareConfigs {
+  meta::Configs values;
+  std::set<std::string> default_keys{};  // These are not set for the group.
+};
+
 class ShareConfigCopy {
  public:
-  ShareConfigCopy(const meta::Link& link, const meta::Image& image, meta::Configs source,
+  ShareConfigCopy(const meta::Link& link, const meta::Image& image, SourceShareConfigs source,
                   meta::Configs here);
 
   // From then on a deletion at the source may only be clearing up, so the copies stay.
@@ -53,13 +58,15 @@ class ShareConfigCopy {
 
   std::string source_checksum_;
   meta::Configs source_;
+  std::set<std::string> default_keys_;
   meta::Configs wanted_;  // These are the source's, without those that cannot be copied.
   meta::Configs here_;
-  std::set<std::string> kept_;
+  std::set<std::string> kept_;  // These do not follow in this pass.
   meta::Configs checksums_;
   // During a reversal, these are the source's checksums of what it has once copied from here.
   meta::Configs returned_;
   bool may_change_ = false;
+  bool is_reversing_ = false;
   bool has_own_dead_letters_ = true;  // Otherwise their topic here is not one of the link's.
   bool has_moved_ = false;
 };

@@ -26,7 +26,7 @@ class LinkShareConfigs : public testing::Test, protected TestLinkImage {
 
   // Runs one pass, in which the value "bad" is refused. Returns the configs without the checksums.
   Configs follow(const Configs& source, bool has_members = false) {
-    ShareConfigCopy copy(link, *image, source, here);
+    ShareConfigCopy copy(link, *image, {source, default_keys}, here);
     if (has_members) copy.on_moved();
     for (Configs change; !(change = copy.next_change()).empty();) {
       if (std::ranges::any_of(change, [](const auto& each) { return each.second == "bad"; })) {
@@ -44,6 +44,7 @@ class LinkShareConfigs : public testing::Test, protected TestLinkImage {
   }
 
   Configs here;
+  std::set<std::string> default_keys;
   std::vector<std::string> differing;
 };
 
@@ -131,6 +132,29 @@ TEST_F(LinkShareConfigs, StayWithAGroupThatHasMoved) {
   EXPECT_EQ(follow({}), source);
   EXPECT_EQ(follow({{kTopic, "dlq.a"}, {kUser, "User:a"}}),
             (Configs{{"a", "1"}, {kTopic, "dlq.a"}, {kUser, "User:a"}}));
+}
+
+TEST_F(LinkShareConfigs, GiveAMovedGroupNoDefaultsAndKeepItsUsers) {
+  const Configs source{
+      {"a", "10"}, {kTopic, "dlq.a"}, {kUser, "User:a"}, {kCopies, "true"}, {kCopyUser, "User:c"}};
+  follow(source);
+  default_keys = {"a"};
+  EXPECT_EQ(follow({{"a", "2"}, {kTopic, "dlq.a"}, {kCopies, "true"}}, true), source);
+  EXPECT_EQ(follow({{kTopic, "dlq.a"}, {kUser, "User:a"}, {kCopies, "true"}}), source);
+}
+
+TEST_F(LinkShareConfigs, KeepTheUserOfCopiesThatWereEnabledHere) {
+  follow({{kTopic, "dlq.a"}, {kUser, "User:b"}});
+  here[kCopies] = "true";
+  EXPECT_EQ(follow({{kTopic, "dlq.a"}}),
+            (Configs{{kTopic, "dlq.a"}, {kCopies, "true"}, {kCopyUser, "User:b"}}));
+}
+
+TEST_F(LinkShareConfigs, ForgetADeletionFromBeforeAReversal) {
+  follow({{"a", "1"}});
+  here.erase("a");
+  link.reverse = true;
+  EXPECT_EQ(follow({{"a", "2"}}), (Configs{{"a", "2"}}));
 }
 
 TEST_F(LinkShareConfigs, TurnCopiesOffUnderAPrincipalOfThisCluster) {

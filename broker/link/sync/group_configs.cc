@@ -52,8 +52,9 @@ io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name
     if (done.error().retriable || !copy.on_refused(change)) break;
   }
   for (const std::string& key : copy.differing_keys()) {
-    skip(key, theirs->contains(key) ? "Only the source has the value " + theirs->at(key) + "."
-                                    : "The source does not have it.");
+    skip(key, theirs->values.contains(key)
+                  ? "Only the source has the value " + theirs->values.at(key) + "."
+                  : "The source does not have it.");
   }
   co_return result;
 }

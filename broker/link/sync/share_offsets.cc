@@ -52,8 +52,9 @@ io::Task<client::Try<std::vector<std::string>>> list_configured_groups(client::C
   co_return names;
 }
 
-io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group,
-                                                        meta::Configs defaults) {
+io::Task<client::Try<SourceShareConfigs>> read_share_configs(client::Client& source,
+                                                             std::string group,
+                                                             meta::Configs defaults) {
   constexpr std::int8_t kDynamicGroupConfig = 8;
   constexpr std::int8_t kGroup = std::to_underlying(config::Resource::kGroup);
   const std::string subject = "configs of group " + group;
@@ -65,11 +66,12 @@ io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, 
   if (!theirs) co_return std::unexpected(theirs.error());
   if (theirs->results.empty()) co_return std::unexpected(admin::missing_from_response(subject));
   CO_RETURN_IF_ERROR(admin::accepted(subject, theirs->results.front().error_code));
-  meta::Configs configs;
+  SourceShareConfigs configs;
   for (const auto& each : theirs->results.front().configs) {
     const bool differs = defaults.contains(each.name) && defaults[each.name] != each.value;
-    if (each.value && (each.config_source == kDynamicGroupConfig || differs))
-      configs.emplace(each.name, *each.value);
+    const bool is_set = each.config_source == kDynamicGroupConfig;
+    if (each.value && (is_set || differs)) configs.values.emplace(each.name, *each.value);
+    if (differs && !is_set) configs.default_keys.insert(each.name);
   }
   co_return configs;
 }

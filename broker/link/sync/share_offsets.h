@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/link/core/share_configs.h"
 #include "broker/link/sync/cluster_reads.h"
 
 namespace broker {
@@ -20,8 +21,9 @@ io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t
 io::Task<client::Try<std::vector<std::string>>> list_configured_groups(client::Client& source);
 // Returns the configs that are set for the group, and the source's defaults that differ from
 // `defaults`. The clients outlive these tasks.
-io::Task<client::Try<meta::Configs>> read_share_configs(client::Client& source, std::string group,
-                                                        meta::Configs defaults);
+io::Task<client::Try<SourceShareConfigs>> read_share_configs(client::Client& source,
+                                                             std::string group,
+                                                             meta::Configs defaults);
 // An empty value deletes its config.
 io::Task<client::Try<void>> set_share_configs(client::Client& local, std::string group,
                                               meta::Configs configs);

@@ -158,7 +158,8 @@ std::string failover_text(const admin::LinkDescription& link, const MirrorTopics
   }
   if (!link.link().groups().empty())
     summary +=
-        " They cannot repeat records that the source has deleted, and do not go back for a mirror "
+        " Groups cannot repeat records that the source has deleted, and do not go back for a "
+        "mirror "
         "that was added or resynced. Exactly-once applications repeat records too, so their state "
         "may count some twice.";
   return mirror_partition_table(rows, color) + rows_left_out(total, "partitions", "--json") + "\n" +
