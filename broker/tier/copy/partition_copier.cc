@@ -78,10 +78,8 @@ Step PartitionCopier::next_step() {
 
 Step PartitionCopier::choose(const TierState& state) {
   const bool is_read_only = services_.objects.ownership.is_read_only();
-  const bool can_store = !is_read_only && services_.host.level() >= base::kLossLevel &&
-                         !MUTANT("tier-discards-only-in-memory");
-  discard_from_ = can_store ? state.discard_from : std::nullopt;
-  may_discard_from_ = can_store ? std::nullopt : state.discard_from;
+  discard_from_ = is_read_only ? std::nullopt : state.discard_from;
+  may_discard_from_ = is_read_only ? state.discard_from : std::nullopt;
   if (pending_ != nullptr && !is_read_only) return Step::kCommit;
   if (manifest_ == nullptr || awaits_objects_) return Step::kLoad;
   if (!state.is_tiered) return leave_tiering(state);
@@ -102,14 +100,15 @@ Step PartitionCopier::choose(const TierState& state) {
   return after_claim(Step::kMerge);
 }
 
-// An earlier leader could still replace a manifest that is not this one's own.
-bool PartitionCopier::has_stored_discard() const {
-  return manifest_->discarded_from == discard_from_ && (is_committed_ || !discard_from_);
+std::optional<base::Offset> PartitionCopier::discard_to_store() const {
+  const bool has_field =
+      services_.host.level() >= base::kLossLevel && !MUTANT("tier-discards-only-in-memory");
+  return has_field ? discard_from_ : std::nullopt;
 }
 
-// This is enough while nothing is uploaded.
-bool PartitionCopier::must_store_discard() const {
-  return discard_from_ && *discard_from_ < manifest_->end && !has_stored_discard();
+// An earlier leader could still replace a manifest that is not this one's own.
+bool PartitionCopier::has_stored_discard() const {
+  return manifest_->discarded_from == discard_to_store() && (is_committed_ || !discard_from_);
 }
 
 Step PartitionCopier::leave_tiering(const TierState& state) {
@@ -118,14 +117,13 @@ Step PartitionCopier::leave_tiering(const TierState& state) {
   // The partition gives up its remote offsets by itself, and only then may their objects go.
   if (state.start < state.local_start) return Step::kNone;
   losses_.set_gaps({});
-  if (must_store_discard()) return after_claim(Step::kRewrite);
-  may_discard_from_ = state.discard_from;
-  if (services_.objects.ownership.is_read_only()) return Step::kNone;
-  // A mirror's log can go back, and would lose its first records when it is tiered again.
-  if (partition_->is_mirror() && manifest_->start == manifest_->end &&
-      manifest_->start > state.start)
+  if (discards_listed()) {
+    lower_copied(state, state.start);
     return after_claim(Step::kClear);
-  if (manifest_->start == manifest_->end) return Step::kNone;
+  }
+  may_discard_from_ = state.discard_from;
+  if (manifest_->start == manifest_->end || services_.objects.ownership.is_read_only())
+    return Step::kNone;
   const auto log = read_log();
   if (!log) return Step::kNone;
   lower_copied(state, state.start);
@@ -212,7 +210,7 @@ Step PartitionCopier::accept_manifest(const TierState& state) {
   serve(manifest_);
   if (!pass_gap(state)) {
     // A new manifest would hide one that somebody brings back, which matters only for kept records.
-    if (must_store_discard()) return after_claim(Step::kRewrite);
+    if (discards_listed() && !has_stored_discard()) return after_claim(Step::kRewrite);
     may_discard_from_ = state.discard_from;
     report_gap(state);
     return Step::kNone;

@@ -133,7 +133,8 @@ class PartitionCopier {
   Step drop_discarded();
   Step accept_manifest(const TierState& state);
   bool has_stored_discard() const;
-  bool must_store_discard() const;
+  std::optional<base::Offset> discard_to_store() const;
+  bool discards_listed() const { return discard_from_ && *discard_from_ < manifest_->end; }
   Step keep_up(const TierState& state);
   Step after_claim(Step step) const { return is_claimed_ ? step : Step::kClaim; }
   void lower_copied(const TierState& state, base::Offset copied);
@@ -232,7 +233,7 @@ class PartitionCopier {
   // That was last so in a resync, after this many truncations. Later ones have discarded records,
   // which no manifest can say below feature version 11.
   std::optional<std::uint64_t> truncations_in_resync_;
-  std::optional<base::Offset> discard_from_;  // The manifest is to get this as `discarded_from`.
+  std::optional<base::Offset> discard_from_;      // See TierState.
   std::optional<base::Offset> may_discard_from_;  // See CopierReport.
   base::Offset diverged_at_{0};
   // The bucket had seen the epoch in which this broker appended from here on, so the metadata was

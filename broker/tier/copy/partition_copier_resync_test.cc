@@ -26,7 +26,6 @@ class ResyncedCopy : public broker::test::Copying {
     EXPECT_TRUE(awaits_cut());
     auto& copier = start_copier();
     copier.feature_version = level;
-    if (level < base::kLossLevel) copier.ownership.revoke("The bucket refuses writes.");
     run(copier);
     EXPECT_FALSE(awaits_cut());
     return copier;
@@ -70,9 +69,11 @@ TEST_F(ResyncedCopy, DiscardsNothingUntilTheManifestSaysSo) {
 // Goal: the manifest from before does not count when tiering is turned on again.
 TEST_F(ResyncedCopy, WaitsForTheBucketAfterLeavingTiering) {
   role.has_left_tiering = role.has_bucket = true;
-  auto& copier = begin_resync();
+  auto& copier = begin_resync(base::kLossLevel - 1);
   copier.ownership.revoke("The bucket refuses writes.");
   set_tiered(false);
+  truncate_at(3);
+  run(copier);
   truncate_at(3);
   run(copier);
   EXPECT_EQ(extent(), "0 0 8");
@@ -151,10 +152,22 @@ TEST_F(ResyncedCopy, WaitsThroughAnOutage) {
 
 // Goal: a manifest without the records counts only once no earlier leader can replace it.
 TEST_F(ResyncedCopy, WaitsForAManifestOfItsOwn) {
-  auto& copier = discard_from(7, base::kLossLevel - 1);
-  EXPECT_TRUE(awaits_cut());
-  copier.ownership.grant(base::Instant::max());
-  run(copier);
+  auto& copier = begin_resync(base::kLossLevel - 1);
+  elect(1);
+  announce();
+  auto& second = start_copier();
+  second.feature_version = copier.feature_version;
+  second.ownership.revoke("The bucket refuses writes.");
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    truncate_at(7);
+    run(second);
+  }
+  EXPECT_EQ(extent(), "0 0 8");
+  second.ownership.grant(base::Instant::max());
+  run(second);
+  truncate_at(7);
+  run(second);
+  EXPECT_EQ(extent(), "0 0 7");
   EXPECT_FALSE(awaits_cut());
 }
 

@@ -254,7 +254,7 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
     next.cut_ms = services_.clock.wall_ms();
   // Without epochs, nothing would show later that this start is not that of the truncated log.
   if (discard_from_ && next.start == next.end) clear(next, std::min(next.start, *discard_from_));
-  next.discarded_from = discard_from_;
+  next.discarded_from = clears ? std::nullopt : discard_to_store();
   return commit(std::move(next));
 }
 
