@@ -121,7 +121,7 @@ ShareConfigCopy::ShareConfigCopy(const meta::Link& link, const meta::Image& imag
   if (checksums_.contains(kMovedChecksumName) && !link.reverse) on_moved();
 }
 
-// While the source has dead letters, turning their copies off follows, because that restricts them.
+// Turning copies off follows, because that restricts the dead letters.
 void ShareConfigCopy::keep_deleted() {
   const auto is_deleted = [&](const std::string& key) {
     return !effective_config(here_, key).empty() &&
@@ -130,6 +130,13 @@ void ShareConfigCopy::keep_deleted() {
   for (const auto& [key, value] : here_) {
     if (is_deleted(is_dead_letter_key(key) ? config::kDeadLetterTopicKey : key)) kept_.insert(key);
   }
+  const auto is_replaced = [&](const std::string& key) {
+    return !is_deleted(key) && effective_config(source_, key) != effective_config(here_, key);
+  };
+  if (is_replaced(config::kDeadLetterCopyKey)) kept_.erase(config::kDeadLetterCopyKey);
+  // Naming the topic anew ends the checks of the earlier users, but deleting their names does not.
+  if (is_replaced(config::kDeadLetterTopicKey) || is_replaced(config::kDeadLetterPrincipalKey))
+    return;
   if (is_deleted(config::kDeadLetterPrincipalKey)) kept_.insert(config::kDeadLetterTopicKey);
   if (is_deleted(config::kCopyPrincipalKey) && enables_copies(source_))
     kept_.insert(config::kDeadLetterCopyKey);
@@ -188,7 +195,7 @@ meta::Configs ShareConfigCopy::dead_letter_change() const {
   // Nobody has allowed copies into a topic that the link would be the first to name.
   if (effective_config(here_, topic.front()).empty() && enables_copies(here_)) return {};
   meta::Configs change = change_of({topic});
-  for (const std::string& key : copies) change[key] = effective_config(here_, key);
+  for (const std::string& key : copies) change[key] = here_.contains(key) ? here_.at(key) : "";
   // Whoever has enabled the copies here may have done so as the principal that is replaced.
   if (enables_copies(here_) && change[copies.back()].empty())
     change[copies.back()] = effective_config(here_, topic.back());

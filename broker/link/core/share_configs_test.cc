@@ -150,6 +150,19 @@ TEST_F(LinkShareConfigs, KeepTheUserOfCopiesThatWereEnabledHere) {
             (Configs{{kTopic, "dlq.a"}, {kCopies, "true"}, {kCopyUser, "User:b"}}));
 }
 
+TEST_F(LinkShareConfigs, KeepTheCopiesOfASuperUserUnrestricted) {
+  follow({{kTopic, "dlq.a"}, {kUser, "User:b"}});
+  here.insert({{kCopies, "true"}, {kCopyUser, config::kUnrestrictedPrincipal}});
+  EXPECT_EQ(follow({{kTopic, "dlq.a"}, {kUser, "User:c"}})[kCopyUser], "unrestricted");
+}
+
+TEST_F(LinkShareConfigs, GiveAMovedGroupANewOwnerAndTurnItsCopiesOff) {
+  follow({{kTopic, "dlq.a"}, {kUser, "User:b"}, {kCopies, "true"}, {kCopyUser, "User:b"}});
+  const Configs handed_over{{kTopic, "dlq.a"}, {kUser, "User:c"}, {kCopies, "true"}};
+  EXPECT_EQ(follow(handed_over, true), handed_over);
+  EXPECT_EQ(follow({{kCopies, "false"}}), (Configs{{kTopic, "dlq.a"}, {kUser, "User:c"}}));
+}
+
 TEST_F(LinkShareConfigs, ForgetADeletionFromBeforeAReversal) {
   follow({{"a", "1"}});
   here.erase("a");
