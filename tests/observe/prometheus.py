@@ -41,7 +41,7 @@ def run_unit_tests(tests: dict[str, object]) -> None:
         json.dump(tests, file)
         file.flush()
         result = subprocess.run([programs()[1], "test", "rules", file.name], stdin=subprocess.DEVNULL,
-                                capture_output=True, text=True, timeout=600)
+                                capture_output=True, text=True, timeout=120)
     check(result.returncode == 0, "promtool test rules:\n" + (result.stdout + result.stderr)[-4000:])
 
 
