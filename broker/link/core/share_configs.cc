@@ -134,7 +134,7 @@ void ShareConfigCopy::keep_deleted() {
     return !is_deleted(key) && effective_config(source_, key) != effective_config(here_, key);
   };
   if (is_replaced(config::kDeadLetterCopyKey)) kept_.erase(config::kDeadLetterCopyKey);
-  // Naming the topic anew ends the checks of the earlier users, but deleting their names does not.
+  // A new topic or principal ends the earlier checks, but deleting a principal does not.
   if (is_replaced(config::kDeadLetterTopicKey) || is_replaced(config::kDeadLetterPrincipalKey))
     return;
   if (is_deleted(config::kDeadLetterPrincipalKey)) kept_.insert(config::kDeadLetterTopicKey);
