@@ -181,6 +181,8 @@ Manifest ManifestRebuild::manifest_of(const Plan& plan, const ManifestName& name
                     .start = plan.start,
                     .end = plan.start,
                     .discarded_from = plan.discarded_from};
+  // The cluster may still have brokers of release 7cd35a5.
+  if (manifest.discarded_from) manifest.written_ms = manifest.cut_ms;
   const auto next_id = [&] {
     return stamped_id(name, static_cast<std::uint32_t>(view_.services.random.next()));
   };

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "broker/tier/copy/log_review.h"
-#include "common/base/level.h"
 #include "common/base/mutant.h"
 
 namespace broker::tier {
@@ -101,9 +100,7 @@ Step PartitionCopier::choose(const TierState& state) {
 }
 
 std::optional<base::Offset> PartitionCopier::discard_to_store() const {
-  const bool has_field =
-      services_.host.level() >= base::kLossLevel && !MUTANT("tier-discards-only-in-memory");
-  return has_field ? discard_from_ : std::nullopt;
+  return MUTANT("tier-discards-only-in-memory") ? std::nullopt : discard_from_;
 }
 
 // An earlier leader could still replace a manifest that is not this one's own.

@@ -231,7 +231,7 @@ class PartitionCopier {
   std::uint64_t truncations_ = 0;
   bool is_within_log_ = false;  // The manifest agrees, or only lacks records.
   // That was last so in a resync, after this many truncations. Later ones have discarded records,
-  // which no manifest can say below feature version 11.
+  // which a manifest that ends at a gap does not say.
   std::optional<std::uint64_t> truncations_in_resync_;
   std::optional<base::Offset> discard_from_;      // See TierState.
   std::optional<base::Offset> may_discard_from_;  // See CopierReport.

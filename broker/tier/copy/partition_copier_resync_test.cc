@@ -8,8 +8,15 @@
 namespace broker::tier {
 namespace {
 
-class ResyncedCopy : public broker::test::Copying {
+// The parameter is the feature version.
+class ResyncedCopy : public broker::test::Copying, public testing::WithParamInterface<int> {
  protected:
+  ResyncedCopy() { feature_version = static_cast<std::int16_t>(GetParam()); }
+
+  Manifest newest() {
+    return decode_manifest(bucket.objects.lower_bound(keys.manifests_folder())->second.bytes)
+        .value();
+  }
   bool awaits_cut() { return leader().partition->tiers.state().awaits_cut; }
 
   void truncate_at(int offset) {
@@ -19,21 +26,20 @@ class ResyncedCopy : public broker::test::Copying {
   }
 
   // The bucket has the offsets below 6.
-  broker::test::TestCopier& begin_resync(std::int16_t level = base::kLevelMax) {
+  broker::test::TestCopier& begin_resync() {
     copy_first(8);
     role.is_mirror = role.is_resyncing = true;
     elect_uncleanly(1);
     EXPECT_TRUE(awaits_cut());
     auto& copier = start_copier();
-    copier.feature_version = level;
     run(copier);
     EXPECT_FALSE(awaits_cut());
     return copier;
   }
 
   // The log is truncated after the broker's lease has run out.
-  broker::test::TestCopier& discard_from(int offset, std::int16_t level = base::kLevelMax) {
-    auto& copier = begin_resync(level);
+  broker::test::TestCopier& discard_from(int offset) {
+    auto& copier = begin_resync();
     truncate_at(offset);
     run(copier);
     copier.ownership.revoke("The bucket refuses writes.");
@@ -56,7 +62,17 @@ class ResyncedCopy : public broker::test::Copying {
   }
 };
 
-TEST_F(ResyncedCopy, DiscardsNothingUntilTheManifestSaysSo) {
+INSTANTIATE_TEST_SUITE_P(AtVersion, ResyncedCopy,
+                         testing::Values(base::kLossLevel - 1, base::kLossLevel));
+
+// Goal: release 7cd35a5 can read the manifest for as long as the cluster can return to it.
+TEST_P(ResyncedCopy, CountsAsACutBeforeFinalization) {
+  discard_from(3);
+  EXPECT_EQ(newest().discarded_from, base::Offset(3));
+  EXPECT_EQ(newest().cut_ms, GetParam() < base::kLossLevel ? newest().written_ms : 0);
+}
+
+TEST_P(ResyncedCopy, DiscardsNothingUntilTheManifestSaysSo) {
   auto& copier = begin_resync();
   copier.ownership.revoke("The bucket refuses writes.");
   for (int attempt = 0; attempt < 3; ++attempt) {
@@ -67,9 +83,9 @@ TEST_F(ResyncedCopy, DiscardsNothingUntilTheManifestSaysSo) {
 }
 
 // Goal: the manifest from before does not count when tiering is turned on again.
-TEST_F(ResyncedCopy, WaitsForTheBucketAfterLeavingTiering) {
+TEST_P(ResyncedCopy, WaitsForTheBucketAfterLeavingTiering) {
   role.has_left_tiering = role.has_bucket = true;
-  auto& copier = begin_resync(base::kLossLevel - 1);
+  auto& copier = begin_resync();
   copier.ownership.revoke("The bucket refuses writes.");
   set_tiered(false);
   truncate_at(3);
@@ -88,7 +104,7 @@ TEST_F(ResyncedCopy, WaitsForTheBucketAfterLeavingTiering) {
 }
 
 // Goal: the start of an empty manifest goes back before the log's, which it would raise later.
-TEST_F(ResyncedCopy, LowersTheStartOfAClearedManifest) {
+TEST_P(ResyncedCopy, LowersTheStartOfAClearedManifest) {
   role.has_left_tiering = role.has_bucket = true;
   auto& copier = begin_resync();
   free_copied(leader());
@@ -97,12 +113,11 @@ TEST_F(ResyncedCopy, LowersTheStartOfAClearedManifest) {
   truncate_at(3);
   run(copier);
   EXPECT_EQ(extent(), "6 6 8");
-  const std::string& newest = bucket.objects.lower_bound(keys.manifests_folder())->second.bytes;
-  EXPECT_EQ(decode_manifest(newest).value().start, base::Offset(3));
+  EXPECT_EQ(newest().start, base::Offset(3));
 }
 
 // Goal: a leader that knows nothing of the resync does not take the records back.
-TEST_F(ResyncedCopy, IsCutAfterAFailoverAndARestart) {
+TEST_P(ResyncedCopy, IsCutAfterAFailoverAndARestart) {
   discard_from(3);
   fail_over();
   auto& second = start_copier();
@@ -113,7 +128,7 @@ TEST_F(ResyncedCopy, IsCutAfterAFailoverAndARestart) {
 }
 
 // Goal: neither does a restore, which names them.
-TEST_F(ResyncedCopy, IsCutByARestore) {
+TEST_P(ResyncedCopy, IsCutByARestore) {
   shrink_isr(3);
   discard_from(3);
   role.is_mirror = role.is_resyncing = false;
@@ -126,7 +141,7 @@ TEST_F(ResyncedCopy, IsCutByARestore) {
 }
 
 // Goal: records that a failover has kept are restored, although the resync had announced their end.
-TEST_F(ResyncedCopy, KeepsWhatWasNotTruncated) {
+TEST_P(ResyncedCopy, KeepsWhatWasNotTruncated) {
   shrink_isr(3);
   auto& first = begin_resync();
   truncate_at(3);
@@ -138,7 +153,7 @@ TEST_F(ResyncedCopy, KeepsWhatWasNotTruncated) {
 }
 
 // Goal: the resync waits until a restore would not bring the records back.
-TEST_F(ResyncedCopy, WaitsThroughAnOutage) {
+TEST_P(ResyncedCopy, WaitsThroughAnOutage) {
   shrink_isr(3);
   auto& copier = discard_from(3);
   EXPECT_TRUE(awaits_cut());
@@ -151,12 +166,11 @@ TEST_F(ResyncedCopy, WaitsThroughAnOutage) {
 }
 
 // Goal: a manifest without the records counts only once no earlier leader can replace it.
-TEST_F(ResyncedCopy, WaitsForAManifestOfItsOwn) {
-  auto& copier = begin_resync(base::kLossLevel - 1);
+TEST_P(ResyncedCopy, WaitsForAManifestOfItsOwn) {
+  begin_resync();
   elect(1);
   announce();
   auto& second = start_copier();
-  second.feature_version = copier.feature_version;
   second.ownership.revoke("The bucket refuses writes.");
   for (int attempt = 0; attempt < 2; ++attempt) {
     truncate_at(7);
@@ -172,8 +186,8 @@ TEST_F(ResyncedCopy, WaitsForAManifestOfItsOwn) {
 }
 
 // Goal: a failover during the wait does not make the leader continue behind the bucket's records.
-TEST_F(ResyncedCopy, IsCutAfterAFailover) {
-  const auto& first = discard_from(3, base::kLossLevel - 1);
+TEST_P(ResyncedCopy, IsCutAfterAFailover) {
+  const auto& first = discard_from(3);
   fail_over();
   auto& second = start_copier(first.copier.hand_over(role.set.leader_epoch));
   run(second);

@@ -8,6 +8,7 @@
 #include "broker/tier/backup/prefix_history.h"
 #include "broker/tier/copy/limits.h"
 #include "broker/tier/copy/partition_copier.h"
+#include "common/base/level.h"
 #include "common/base/mutant.h"
 
 namespace broker::tier {
@@ -261,6 +262,9 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
 io::Task<CopyResult<>> PartitionCopier::commit(Manifest next) {
   next.name = name_at(sequence_ + 1);
   next.written_ms = services_.clock.wall_ms();
+  // Release 7cd35a5 needs equal times. They rise, because a cut is recognized by its new time.
+  if (next.discarded_from && services_.host.level() < base::kLossLevel)
+    next.cut_ms = next.written_ms = std::max(next.written_ms, manifest_->cut_ms + 1);
   pending_ = std::make_shared<const Manifest>(std::move(next));
   return write_pending();
 }

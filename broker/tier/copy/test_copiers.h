@@ -115,8 +115,10 @@ class TestCopier final : public tier::CopyHost {
 class CopiedReplicas : public TieredReplicas {
  public:
   TestCopier& start_copier(tier::PartitionCopier::Handover earlier = {}) {
-    return copiers.emplace_back(bucket, leader(), owned, losses, role.set.leader_epoch,
-                                std::move(earlier));
+    TestCopier& copier = copiers.emplace_back(bucket, leader(), owned, losses,
+                                              role.set.leader_epoch, std::move(earlier));
+    copier.feature_version = feature_version;
+    return copier;
   }
   // Runs one copier for this long. The steps that others have begun go on too.
   void run(TestCopier& copier, base::Duration duration = 3s) {
@@ -153,6 +155,7 @@ class CopiedReplicas : public TieredReplicas {
   sim::SimBucket bucket{world};
   meta::Bucket owned{.generation = 1};
   std::vector<meta::Loss> losses;
+  std::int16_t feature_version = base::kLevelMax;
   std::list<TestCopier> copiers;
 };
 

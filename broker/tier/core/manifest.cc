@@ -236,7 +236,9 @@ std::string encode_manifest(const Manifest& manifest) {
   writer.number(manifest.name.sequence);
   writer.id(manifest.topic_id);
   writer.number(manifest.partition);
-  writer.number(manifest.written_ms);
+  // Release 7cd35a5 refuses further fields, but it neither uses this one nor passes it on.
+  const bool replaces_time = manifest.discarded_from && manifest.written_ms == manifest.cut_ms;
+  writer.number(replaces_time ? -1 - manifest.discarded_from->value() : manifest.written_ms);
   writer.number(manifest.cut_ms);
   writer.number(manifest.start.value());
   writer.number(manifest.end.value());
@@ -252,7 +254,7 @@ std::string encode_manifest(const Manifest& manifest) {
     writer.id(page.id);
   }
   writer.segments(manifest.tail);
-  if (manifest.discarded_from) writer.number(manifest.discarded_from->value());
+  if (manifest.discarded_from && !replaces_time) writer.number(manifest.discarded_from->value());
   return writer.finish();
 }
 
@@ -265,7 +267,7 @@ std::expected<Manifest, std::string> decode_manifest(std::string_view bytes) {
   manifest.name.sequence = reader->word();
   manifest.topic_id = reader->id();
   manifest.partition = reader->small();
-  manifest.written_ms = reader->time();
+  manifest.written_ms = reader->number(-1 - kOffsetMost, std::numeric_limits<std::int64_t>::max());
   manifest.cut_ms = reader->time();
   manifest.start = reader->offset();
   manifest.end = reader->offset();
@@ -275,7 +277,12 @@ std::expected<Manifest, std::string> decode_manifest(std::string_view bytes) {
     manifest.pages.push_back(
         {.start = reader->offset(), .end = reader->offset(), .id = reader->id()});
   manifest.tail = reader->segments();
-  if (!reader->is_complete()) manifest.discarded_from = reader->offset();
+  if (manifest.written_ms < 0) {
+    manifest.discarded_from = base::Offset(-1 - manifest.written_ms);
+    manifest.written_ms = manifest.cut_ms;
+  } else if (!reader->is_complete()) {
+    manifest.discarded_from = reader->offset();
+  }
   if (!reader->is_complete()) return std::unexpected("its content is malformed");
   if (!covers_its_offsets(manifest))
     return std::unexpected("its segments do not cover its offsets");

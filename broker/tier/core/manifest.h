@@ -86,7 +86,8 @@ struct Manifest {
   std::vector<Page> pages;          // The first one may also have segments that end below `start`.
   std::vector<RemoteSegment> tail;  // follows the pages
   // A resync is about to truncate the log here, or has done so. A leader whose log lacks the
-  // records from this offset on does not take them back.
+  // records from this offset on does not take them back. Release 7cd35a5 can read such a manifest
+  // only if `cut_ms` equals `written_ms`.
   std::optional<base::Offset> discarded_from{};
 
   // Returns the segment that contains `offset`, or null if that is outside [start, end).

@@ -70,6 +70,25 @@ std::set<std::string> keys_listed_by(const Manifest& manifest) {
   return keys;
 }
 
+// Goal: to release 7cd35a5, the bytes are those of a manifest with another time.
+TEST(TierManifest, StoresADiscardWithoutANewField) {
+  for (const std::int64_t from : {std::int64_t{0}, std::int64_t{13}, INT64_MAX / 2}) {
+    Manifest manifest = manifest_of(3, 2);
+    manifest.written_ms = manifest.cut_ms = 500;
+    Manifest plain = manifest;
+    plain.written_ms = -1 - from;
+    manifest.discarded_from = Offset(from);
+    EXPECT_EQ(encode_manifest(manifest), encode_manifest(plain));
+    for (const base::WallMs cut_ms : {500, 0}) {
+      manifest.cut_ms = cut_ms;
+      const Manifest read = stored_and_read(manifest);
+      EXPECT_EQ(read.discarded_from, Offset(from));
+      EXPECT_EQ(read.written_ms, 500);
+      EXPECT_EQ(read.cut_ms, cut_ms);
+    }
+  }
+}
+
 TEST(TierKeys, NewerNamesAreListedFirstAndParseBack) {
   const std::vector<ManifestName> rising = {{1, LeaderEpoch(0), 0},
                                             {1, LeaderEpoch(0), 9},
