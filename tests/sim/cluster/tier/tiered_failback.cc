@@ -7,6 +7,7 @@
 
 #include "broker/partition/partition.h"
 #include "broker/tier/core/backup.h"
+#include "common/base/level.h"
 #include "common/meta/link.h"
 #include "common/meta/tier/loss.h"
 #include "common/wire/msg/delete_records_request.h"
@@ -26,6 +27,9 @@ class TieredFailback : private TieredCluster {
         standby_(at, {.controllers = 1, .shared_facts = &cluster.facts, .site = "standby"}) {}
 
   void run() {
+    if (world.seed() % 5 == 2) {
+      for (auto& each : cluster.controllers) each->level_max = base::kLossLevel - 1;
+    }
     cluster.start();
     standby_.cluster.start();
     if (!create_tiered(topic_)) return;
@@ -41,6 +45,7 @@ class TieredFailback : private TieredCluster {
     if (!await_remote(topic_)) return;
     forget_from(topic_, common_end.value());
     if (world.seed() % 8 == 7) return fail_over_during_outage(common_end);
+    if (world.seed() % 16 == 14) return reverse_after_leaving_tiering(common_end);
     if (random.chance(3, 4)) standby_.write(topic_);
 
     if (world.seed() % 8 == 5) {
@@ -67,15 +72,19 @@ class TieredFailback : private TieredCluster {
     });
   }
 
-  // Nobody has written since the failover, and failing writes keep the manifest older than the
-  // resync.
-  void return_at_once() {
-    if (!await_remote(topic_)) return;
+  void refuse_new_manifests() {
     bucket.choose_fault = [](const SimBucket::Request& request) {
       const bool is_refused =
           request.operation == SimBucket::Operation::kPut && request.key.contains("/manifests/");
       return is_refused ? SimBucket::Fault::kRefused : SimBucket::Fault::kNone;
     };
+  }
+
+  // Nobody has written since the failover, and failing writes keep the manifest older than the
+  // resync.
+  void return_at_once() {
+    if (!await_remote(topic_)) return;
+    refuse_new_manifests();
     create_link(*this, standby_, true);
     await_resync();
     fail_over(*this);
@@ -140,6 +149,29 @@ class TieredFailback : private TieredCluster {
     write(topic_);
     if (!await_remote(topic_)) return;
     expect(read_all(topic_) == 0, "the failback has moved the log start offset");
+  }
+
+  // The manifest still lists the discarded records, and counts again when tiering is turned on.
+  void reverse_after_leaving_tiering(base::Offset common_end) {
+    const base::Offset end = end_at(*this);
+    cluster.facts.history(topic_, 0).asked_to_delete(end.value());
+    refuse_new_manifests();
+    alter(topic_, {{"remote.storage.enable", "false"}, {"remote.log.delete.on.disable", "true"}});
+    create_link(*this, standby_, true);
+    world.run_for(std::chrono::seconds(20));
+    expect(end_at(*this) == end, "the log is truncated while the manifest lists its records");
+    bucket.choose_fault = nullptr;
+    await_resync();
+    if (!await_same_end()) return;
+    fail_over(*this);
+    alter(topic_, {{"remote.storage.enable", "true"}});
+    stop_all(any_broker(), true);
+    start_all();
+    world.run_for(std::chrono::seconds(30));
+    expect(end_at(*this) == common_end, "the discarded records have returned from the bucket");
+    write(topic_);
+    if (!await_remote(topic_)) return;
+    expect(read_all(topic_) <= common_end.value(), "the log has lost new records");
   }
 
   // The outage outlasts the lease of the prefix and the leader.
