@@ -18,7 +18,8 @@ namespace {
 
 // The checksum of the source's cluster ID keeps two links from undoing each other's changes.
 constexpr const char* kSourceChecksumName = "source";
-constexpr const char* kMovedChecksumName = "moved";
+// This entry is stored among the checksums once the group has moved to this cluster.
+constexpr const char* kMovedFlagName = "moved";
 
 bool is_principal_key(std::string_view key) {
   return key == config::kDeadLetterPrincipalKey || key == config::kCopyPrincipalKey;
@@ -68,7 +69,7 @@ std::set<std::string> config_keys_of(const meta::Configs& a, const meta::Configs
   for (const auto& [key, value] : b) keys.insert(key);
   keys.erase(config::kCopiedConfigsKey);
   keys.erase(kSourceChecksumName);
-  keys.erase(kMovedChecksumName);
+  keys.erase(kMovedFlagName);
   return keys;
 }
 
@@ -118,7 +119,7 @@ ShareConfigCopy::ShareConfigCopy(const meta::Link& link, const meta::Image& imag
   // The source's users must not write to this cluster's own topics.
   if (effective_config(source_, config::kDeadLetterTopicKey).empty() || names_other_topic(source_))
     std::erase_if(wanted_, [](const auto& each) { return is_dead_letter_key(each.first); });
-  if (checksums_.contains(kMovedChecksumName) && !link.reverse) on_moved();
+  if (checksums_.contains(kMovedFlagName) && !link.reverse) on_moved();
 }
 
 // Turning copies off follows, because that restricts the dead letters.
@@ -169,7 +170,7 @@ meta::Configs ShareConfigCopy::change_of(const std::vector<Keys>& all) const {
   meta::Configs change;
   meta::Configs checksums = checksums_;
   checksums[kSourceChecksumName] = source_checksum_;
-  checksums[kMovedChecksumName] = has_moved_ ? "1" : "";
+  checksums[kMovedFlagName] = has_moved_ ? "1" : "";
   for (const Keys& keys : all) {
     for (const std::string& key : keys) change[key] = effective_config(wanted_, key);
     checksums[keys.front()] = config_checksum(joined_configs(wanted_, keys));
@@ -210,7 +211,7 @@ meta::Configs ShareConfigCopy::next_change() const {
   for (const std::string& key : keys) {
     if (!is_dead_letter_key(key) && needs_change({key})) return change_of({{key}});
   }
-  return has_moved_ == checksums_.contains(kMovedChecksumName) ? meta::Configs() : change_of({});
+  return has_moved_ == checksums_.contains(kMovedFlagName) ? meta::Configs() : change_of({});
 }
 
 void ShareConfigCopy::on_applied(const meta::Configs& change) {
