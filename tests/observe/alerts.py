@@ -196,20 +196,20 @@ FIRES = {
 }
 
 
-def tests(rules):
-    """A file for `promtool test rules`: each alert fires when it should, not a moment before `for` has passed, and
+def tests(alert, rules):
+    """A file for `promtool test rules`: the alert fires when it should, not a moment before `for` has passed, and
     not in health."""
     def count(alert, minute, fires):
         return {"expr": f'count(ALERTS{{alertname="{alert}",alertstate="firing"}})', "eval_time": f"{minute}m",
                 "exp_samples": [{"labels": "{}", "value": 1}] if fires else []}
 
     out = []
-    for alert, (firing, minutes, healthy) in FIRES.items():
-        series = [{"series": name, "values": values} for name, values in firing]
-        early = [count(alert, minutes - 1, False)] if minutes in (1, 2, 5, 10, 15, 30) else []
-        out.append({"interval": "1m", "name": f"{alert} fires", "input_series": series,
-                    "promql_expr_test": [*early, count(alert, minutes, True), count(alert, min(minutes + 5, 50), True)]})
-        series = [{"series": name, "values": values} for name, values in healthy]
-        out.append({"interval": "1m", "name": f"{alert} is quiet in health", "input_series": series,
-                    "promql_expr_test": [count(alert, minute, False) for minute in (minutes, 40)]})
+    firing, minutes, healthy = FIRES[alert]
+    series = [{"series": name, "values": values} for name, values in firing]
+    early = [count(alert, minutes - 1, False)] if minutes in (1, 2, 5, 10, 15, 30) else []
+    out.append({"interval": "1m", "name": f"{alert} fires", "input_series": series,
+                "promql_expr_test": [*early, count(alert, minutes, True), count(alert, min(minutes + 5, 50), True)]})
+    series = [{"series": name, "values": values} for name, values in healthy]
+    out.append({"interval": "1m", "name": f"{alert} is quiet in health", "input_series": series,
+                "promql_expr_test": [count(alert, minute, False) for minute in (minutes, 40)]})
     return {"rule_files": [rules], "evaluation_interval": "1m", "tests": out}

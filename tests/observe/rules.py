@@ -25,6 +25,15 @@ def rules() -> list[tuple[str, str]]:
     return [(name, " ".join((folded or plain).split())) for name, folded, plain in found]
 
 
+def write_alone(folder: str, alert: str) -> str:
+    """Writes a file with only this alert's rule, and returns its path."""
+    (rule,) = re.findall(rf"^ {{6}}- alert: {alert}\n(?: {{8}}.*\n)+", text(), re.M)
+    path = os.path.join(folder, f"{alert}.yaml")
+    with open(path, "w", encoding="utf-8") as file:
+        file.write("groups:\n  - name: alone\n    rules:\n" + rule)
+    return path
+
+
 def write_without_delays(folder: str) -> str:
     """Writes a copy of the rules in which every `for` is one second, and returns its path."""
     path = os.path.join(folder, "rules.yaml")

@@ -13,6 +13,7 @@ import os
 import re
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -26,7 +27,7 @@ from harness.tree import ROOT, import_script
 from harness.wait import until
 from observe import alerts, link, prometheus, queues, screen, test_connect, test_schema, test_status, test_values, tiers
 from observe.memory_folder import memory_folder
-from observe.rules import NOT_METRICS, OF_CONNECTORS, OF_TIERS, RULES, SELECTOR, rules, write_without_delays
+from observe.rules import NOT_METRICS, OF_CONNECTORS, OF_TIERS, RULES, SELECTOR, rules, write_alone, write_without_delays
 from observe.screen import CLUSTER, NAMESPACE, VARIABLES, Screen, dashboard, labels_of
 
 dashboards = import_script("charts/dashboards.py")
@@ -114,7 +115,10 @@ def alerts_are_whole():
 def alerts_fire_on_series():
     promtool = prometheus.programs()[1]
     deps.call(promtool, "check", "rules", RULES)
-    prometheus.run_unit_tests(alerts.tests(RULES))
+    # promtool parses and evaluates the whole file for each case, and no rule depends on another.
+    with tempfile.TemporaryDirectory() as folder:
+        for alert in alerts.FIRES:
+            prometheus.run_unit_tests(alerts.tests(alert, write_alone(folder, alert)))
     return f"{len(alerts.FIRES)} alerts fire when they should and are quiet otherwise"
 
 
