@@ -157,10 +157,11 @@ Step PartitionCopier::reconcile(const TierState& state) {
       has_agreed_ || has_discarded || discarded_from <= log->end ||
       (partition_->is_mirror() && !state.awaits_manifest && log->end > base::Offset(0));
   const Lineage lineage = compare_lineage(*manifest_, *log);
-  if (lineage.kind == Lineage::Kind::kBehind && discarded_from < manifest_->end &&
-      (log->end == base::Offset(0) || !services_.objects.ownership.is_read_only()))
+  const bool is_read_only = services_.objects.ownership.is_read_only();
+  if (discarded_from < manifest_->end &&
+      (is_read_only ? log->end == base::Offset(0) : lineage.kind == Lineage::Kind::kBehind))
     return drop_discarded();
-  if (services_.objects.ownership.is_read_only()) return serve_read_only(state, lineage);
+  if (is_read_only) return serve_read_only(state, lineage);
   if (lineage.kind != Lineage::Kind::kBehind) partition_->tiers.end_manifest_wait(epoch_);
   switch (lineage.kind) {
     case Lineage::Kind::kAgrees:

@@ -152,6 +152,37 @@ TEST_P(ResyncedCopy, KeepsWhatWasNotTruncated) {
   EXPECT_EQ(extent(), "0 6 6");
 }
 
+// Goal: so are they for a time at which the announcement still stood, also after a new leader's.
+TEST_P(ResyncedCopy, KeepsThemForAnEarlierTime) {
+  shrink_isr(3);
+  auto& first = begin_resync();
+  truncate_at(3);
+  run(first);
+  const base::WallMs announced_ms = newest().written_ms;
+  const auto objects = bucket.objects;
+  elect(1);
+  announce();
+  truncate_at(3);
+  run(start_copier());
+  fail_over();
+  run(start_copier());
+  bucket.objects.insert(objects.begin(), objects.end());
+  run(restore(10, announced_ms + 1));
+  EXPECT_EQ(extent(), "0 6 6");
+}
+
+TEST_P(ResyncedCopy, IsNamedByADrillIfNothingIsLeft) {
+  shrink_isr(3);
+  discard_from(0);
+  role.is_mirror = role.is_resyncing = false;
+  auto& drill = restore(10, 0);
+  drill.ownership.set_read_only(true);
+  run(drill);
+  EXPECT_EQ(extent(), "0 0 0");
+  ASSERT_EQ(losses.size(), 1U);
+  EXPECT_EQ(losses[0].end, base::Offset(6));
+}
+
 // Goal: the resync waits until a restore would not bring the records back.
 TEST_P(ResyncedCopy, WaitsThroughAnOutage) {
   shrink_isr(3);

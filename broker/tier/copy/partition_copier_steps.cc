@@ -1,6 +1,7 @@
 // How a partition's copier runs its steps, and the steps that load, claim and commit manifests.
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 
 #include "broker/log/segments/log_base.h"
@@ -251,7 +252,7 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
   const base::Offset start = partition_->bounds().start;
   if (clears) clear(next, start);
   trim(next, start);
-  if (replaces_manifest_ || (is_edited_ && next.discarded_from))
+  if (replaces_manifest_ || ((is_edited_ || clears) && next.discarded_from))
     next.cut_ms = services_.clock.wall_ms();
   // Without epochs, nothing would show later that this start is not that of the truncated log.
   if (discard_from_ && next.start == next.end) clear(next, std::min(next.start, *discard_from_));
@@ -262,9 +263,15 @@ io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
 io::Task<CopyResult<>> PartitionCopier::commit(Manifest next) {
   next.name = name_at(sequence_ + 1);
   next.written_ms = services_.clock.wall_ms();
-  // Release 7cd35a5 needs equal times. They rise, because a cut is recognized by its new time.
-  if (next.discarded_from && services_.host.level() < base::kLossLevel)
-    next.cut_ms = next.written_ms = std::max(next.written_ms, manifest_->cut_ms + 1);
+  // Release 7cd35a5 needs equal times. They rise with each change, because that shows a cut.
+  if (next.discarded_from && services_.host.level() < base::kLossLevel) {
+    const auto state = [](const Manifest& of) {
+      return std::tuple(of.discarded_from, of.start, of.end, of.cut_ms);
+    };
+    if (state(next) != state(*manifest_))
+      next.cut_ms = std::max(next.written_ms, manifest_->cut_ms + 1);
+    next.written_ms = next.cut_ms;
+  }
   pending_ = std::make_shared<const Manifest>(std::move(next));
   return write_pending();
 }

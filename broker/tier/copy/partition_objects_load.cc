@@ -98,6 +98,12 @@ io::Task<CopyResult<Manifest>> PartitionObjects::read_manifest_at(std::vector<Ma
   }
   if (!after) co_return after;
   Manifest chosen = before && was_current_at(*before, *after, time) ? *before : *after;
+  // A failover has kept the records that a resync was about to discard.
+  const auto has_kept = [&](const CopyResult<Manifest>& later) {
+    return later && !later->discarded_from && later->cut_ms == chosen.cut_ms &&
+           later->end >= chosen.end && later->start < chosen.end;
+  };
+  if (has_kept(after) || has_kept(newest)) chosen.discarded_from.reset();
   // The segments that were deleted later may have been kept for a shorter time than the manifest.
   base::Offset kept_from = std::min(chosen.end, newest ? newest->start : after->start);
   if (kept_from <= chosen.start) co_return chosen;

@@ -44,18 +44,14 @@ class PastSearch {
     CO_RETURN_IF_ERROR(names);
     if (MUTANT("tier-undo-ignores-late-uploads")) past_.end = PastPartition::End::kExact;
     if (!names->empty()) {
-      // After a cut, a later backup tells nothing about the records before it.
       const auto newest =
           co_await context_.insist([&] { return objects_.read_manifest(names->front()); });
       if (!newest && !newest.error().is_lost_object()) co_return std::unexpected(newest.error());
-      if (newest && newest->cut_ms <= time_ms_ && query_.end_max >= std::max(query_.end_min, end_))
-        end_max_ = query_.end_max;
-      // A failover has kept the records that a resync was about to discard.
-      if (newest && !newest->discarded_from && newest->cut_ms == past_.manifest.cut_ms)
-        past_.manifest.discarded_from.reset();
+      if (newest) newest_cut_ms_ = newest->cut_ms;
     }
+    uncut_ms_ = std::min(time_ms_, past_.manifest.cut_ms);
+    limit_end();
     const bool is_resynced = leave_out_discarded();
-    end_max_ = std::min(end_max_, std::max(query_.replaced_from, end_));
     for (; !names->empty() && past_.end == PastPartition::End::kOpen; names->pop_back()) {
       auto later = co_await context_.insist([&] { return read_later(names->back()); });
       // Its successor lists the same segments, or else shows the gap.
@@ -86,6 +82,28 @@ class PastSearch {
     }
     if (start < manifest.start) past_.missing.push_back({start, manifest.start, kUnlistedRecords});
     co_return CopyResult<>();
+  }
+
+  void limit_end() {
+    // After a cut, a later backup tells nothing about the records before it.
+    if (newest_cut_ms_ <= std::max(time_ms_, uncut_ms_) &&
+        query_.end_max >= std::max(query_.end_min, end_))
+      end_max_ = query_.end_max;
+    end_max_ = std::min(end_max_, std::max(query_.replaced_from, end_));
+  }
+
+  // A resync after the time has announced in `later` that it discards the records from `from` on.
+  void pass_resync(const Manifest& later, base::Offset from) {
+    const Manifest& manifest = past_.manifest;
+    // No cut will show whether records that were not uploaded yet have been replaced.
+    if (from >= later.end) query_.replaced_from = std::min(query_.replaced_from, from);
+    // Below feature version 11 the announcement has a new time of a cut, although nothing is cut.
+    const bool has_same_end =
+        later.end == manifest.end &&
+        (later.tail.empty() || manifest.tail.empty() ? later.tail == manifest.tail
+                                                     : later.tail.back() == manifest.tail.back());
+    if (has_same_end && later.cut_ms == later.written_ms) uncut_ms_ = later.cut_ms;
+    limit_end();
   }
 
   // The log was truncated only after the manifest that announces it was written.
@@ -133,8 +151,9 @@ class PastSearch {
 
   io::Task<CopyResult<>> follow(Manifest later) {
     Manifest& manifest = past_.manifest;
-    if (later.cut_ms > time_ms_ || later.cut_ms > manifest.cut_ms)
-      past_.end = PastPartition::End::kDiverged;
+    if (later.discarded_from && later.written_ms >= time_ms_)
+      pass_resync(later, *later.discarded_from);
+    if (later.cut_ms > uncut_ms_) past_.end = PastPartition::End::kDiverged;
     while (past_.end == PastPartition::End::kOpen) {
       const base::Offset from = manifest.end;
       const RemoteSegment* next = later.find(std::max(from, later.start));
@@ -211,10 +230,12 @@ class PastSearch {
   }
 
   UndoContext& context_;
-  const PastQuery query_;
+  PastQuery query_;
   PartitionObjects objects_;
   const base::WallMs time_ms_;
   PastPartition past_;
+  base::WallMs newest_cut_ms_ = INT64_MAX;
+  base::WallMs uncut_ms_ = 0;  // A manifest with a later cut does not continue the past one.
   base::Offset end_max_{INT64_MAX};
   base::Offset end_{0};  // The last known record from before the time ends here.
 };

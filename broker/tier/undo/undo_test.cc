@@ -176,6 +176,28 @@ TEST_F(Undo, LeavesOutWhatAResyncWasDiscarding) {
   EXPECT_EQ(past(300).manifest.end.value(), 20) << "a failover has kept the records";
 }
 
+// Goal: the form of feature version 10 is not taken for a cut.
+TEST_F(Undo, ContinuesBehindAResyncThatDiscardedNothing) {
+  upload();
+  manifest.discarded_from = base::Offset(5);
+  commit(manifest.cut_ms = 180);
+  manifest.discarded_from.reset();
+  upload();
+  EXPECT_EQ(past(175).manifest.end.value(), 18);
+  EXPECT_EQ(past(175).end, End::kExact);
+}
+
+// Goal: the source's records have old timestamps, but this cluster had others at that time.
+TEST_F(Undo, DoesNotContinueWithRecordsFromAfterAResync) {
+  upload();
+  manifest.discarded_from = base::Offset(13);
+  commit(180);
+  manifest.discarded_from.reset();
+  upload();
+  EXPECT_EQ(past(175).manifest.end.value(), 13);
+  EXPECT_EQ(past(175).end, End::kDiverged);
+}
+
 TEST_F(Undo, DoesNotContinueWithRecordsFromAfterAnUncleanElection) {
   upload(2);
   replaced_from = base::Offset(13);
