@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "broker/link/core/limits.h"
+#include "common/base/level.h"
 #include "common/meta/link_pattern.h"
 
 namespace broker {
@@ -108,6 +109,15 @@ class Previewer {
   }
 
   void look_at_tiers(const meta::Image& image) {
+    const auto is_cut = [&](const PreviewFacts::Topic& topic) {
+      return topic.plan.action == TopicPlan::Action::kTakeOver &&
+             topic.is_tiered_here(link_, image);
+    };
+    if (image.level() < base::kLossLevel && std::ranges::any_of(facts_.topics, is_cut)) {
+      warn(
+          "The upgrade is not finalized. Until the reversal has ended, run no broker of an earlier "
+          "release, because it can take discarded records back from the bucket.");
+    }
     std::vector<std::string> names;
     for (const PreviewFacts::Topic& topic : facts_.topics) {
       if (topic.is_tiered_there() && !topic.is_tiered_here(link_, image))

@@ -43,6 +43,11 @@ TEST(LinkPreview, NamesWhatIsMissing) {
       {[](auto& l, auto& f) { l.reverse = f.are_mirrors_denied = true; }, "Describe Cluster"},
       {[&](auto&, auto& f) { f.topics[0].configs = tiered; }, "The source tiers 'orders'"},
       {[&](auto& l, auto& f) { f.topics[0].configs = tiered, l.tier_mirrors = true; }, ""},
+      {[&](auto& l, auto& f) {
+         f.topics[0].configs = tiered, l.tier_mirrors = true;
+         f.topics[0].plan.action = TopicPlan::Action::kTakeOver;
+       },
+       "no broker of an earlier release"},
       {[](auto&, auto& f) { f.acls = SourceAcls{.groups_here = {"billing"}}; },
        "both clusters have: 'billing'"},
       {[](auto&, auto& f) { f.is_before_kafka_2_8 = true; }, "older than Apache Kafka 2.8"},
