@@ -248,14 +248,23 @@ io::Task<void> count_bytes_to_copy(const CheckCall& call, PreviewState& state) {
   }
 }
 
+// These permissions are only warned of, because a link to a source without queues needs none.
 io::Task<void> read_share_configs_to_preview(const CheckCall& call, PreviewState& state,
-                                             std::string group) {
-  if (const auto read = co_await read_share_configs(call.source(), group, {}); !read)
-    state.warn("The configs of share groups, which need DescribeConfigs on them,", read.error());
-  if (const auto listed = co_await list_configured_groups(call.source()); !listed) {
+                                             std::vector<admin::ListedGroup> groups) {
+  std::set<std::string> names;
+  if (const auto configured = co_await list_configured_groups(call.source())) {
+    names.insert(configured->begin(), configured->end());
+  } else {
     state.warn("The list of unused share groups, which needs DescribeConfigs on the cluster,",
-               listed.error());
+               configured.error());
   }
+  for (const admin::ListedGroup& group : groups) {
+    names.erase(group.name);
+    if (is_share_group(group)) names.insert(group.name);
+  }
+  std::erase_if(names, [&](const auto& name) { return !meta::follows_group(call.link, name); });
+  if (const auto read = co_await probe_share_configs(call.source(), std::move(names)); !read)
+    state.warn("The configs of share groups, which need DescribeConfigs on them,", read.error());
 }
 
 // Every broker checks the permission before it says that it is not a group's coordinator.
@@ -270,11 +279,7 @@ io::Task<void> read_groups_to_preview(const CheckCall& call, PreviewState& state
     state.facts.groups.push_back(group.name);
     if (meta::follows_group(call.link, group.name)) names.insert(group.name);
   }
-  const auto queue = std::ranges::find_if(listed->groups, [&](const admin::ListedGroup& each) {
-    return is_share_group(each) && names.contains(each.name);
-  });
-  if (queue != listed->groups.end())
-    co_await read_share_configs_to_preview(call, state, queue->name);
+  co_await read_share_configs_to_preview(call, state, listed->groups);
   while (!names.empty()) {
     wire::DescribeGroupsRequest request;
     while (!names.empty() && request.groups.size() < kVerifyPageSize)

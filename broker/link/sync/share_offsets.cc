@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/link/core/limits.h"
 #include "common/admin/requests.h"
 #include "common/base/return_if_error.h"
 #include "common/config/def.h"
@@ -74,6 +75,26 @@ io::Task<client::Try<SourceShareConfigs>> read_share_configs(client::Client& sou
     if (differs && !is_set) configs.default_keys.insert(each.name);
   }
   co_return configs;
+}
+
+io::Task<client::Try<void>> probe_share_configs(client::Client& source,
+                                                std::set<std::string> groups) {
+  while (!groups.empty()) {
+    wire::DescribeConfigsRequest question;
+    while (!groups.empty() && question.resources.size() < kVerifyPageSize) {
+      question.resources.push_back(
+          {.resource_type = std::to_underlying(config::Resource::kGroup),
+           .resource_name = std::move(groups.extract(groups.begin()).value()),
+           .configuration_keys = std::nullopt});
+    }
+    const auto answer = admin::decode<wire::DescribeConfigsResponse>(co_await admin::send(
+        source, admin::message(client::Target::any(), std::move(question)), source.deadline()));
+    CO_RETURN_IF_ERROR(answer);
+    for (const auto& each : answer->results)
+      CO_RETURN_IF_ERROR(
+          admin::accepted("configs of group " + each.resource_name, each.error_code));
+  }
+  co_return client::Try<void>();
 }
 
 io::Task<client::Try<void>> set_share_configs(client::Client& local, std::string group,

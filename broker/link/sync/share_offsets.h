@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,9 @@ io::Task<client::Try<std::vector<std::string>>> list_configured_groups(client::C
 io::Task<client::Try<SourceShareConfigs>> read_share_configs(client::Client& source,
                                                              std::string group,
                                                              meta::Configs defaults);
+// Returns the error for the first of these groups whose configs cannot be read.
+io::Task<client::Try<void>> probe_share_configs(client::Client& source,
+                                                std::set<std::string> groups);
 // An empty value deletes its config.
 io::Task<client::Try<void>> set_share_configs(client::Client& local, std::string group,
                                               meta::Configs configs);
