@@ -183,6 +183,7 @@ def name_missing_permissions(sites: Sites, is_kafka: bool = False) -> None:
         link.until("the missing permissions", lambda: equal(missing(), expected, "the missing permissions") is None)
         warnings = "\n".join(link.json(*create, "--dry-run", code=1)["preview"]["warnings"])
         check("every topic that 'ord*'" in warnings and "matches 'absent'" in warnings, warnings)
+        check("unused share groups" in warnings, warnings)
         listed = source.admin.ask("Metadata", 12, Topics=None)["Topics"]
         equal(sorted(topic["Name"] for topic in listed), ["hidden", "orders"], "the source's topics after a dry run")
         check("orders" not in link.here("topic", "list").out, "a dry run creates no mirror")
@@ -247,6 +248,29 @@ def follow_dead_letter_permissions(sites: Sites) -> None:
         check("dlq.orders" in configs_here("workers"), "the source has changed a promoted queue")
 
 
+def follow_configs_of_a_queue_that_starts_here(sites: Sites) -> None:
+    with new_source(sites) as source, SecuredLink(sites, source) as link:
+        limit = "share.record.lock.duration.ms"
+        set_password(source, "bob", PASSWORD)
+        source.add_topic("orders")
+        for group in "first", "second":
+            link.at_source.run("config", "set", "group", group, f"{limit}=21000")
+        source.allow(acl("bob", "DescribeConfigs", "cluster", "kafka-cluster"),
+                     acl("bob", "DescribeConfigs", "group", "first"))
+        link.use_scram("bob", PASSWORD)
+        create = ["create", *link.options(), "--topics", "*", "--groups", "*"]
+        link.until("a warning of the second group", lambda: "group second" in "".join(
+            link.json(*create, "--dry-run", code=None)["preview"]["warnings"]))
+        link.use_scram("alice", PASSWORD)
+        link.run(*create)
+        link.await_copy("orders", "job")
+        link.until("the copy", lambda: "21000" in link.here("config", "get", "group", "first").out)
+        link.here("group", "seek", "first", "--type", "share", "--topic", "orders", "--to", "0", "--execute")
+        check("orders" in link.here("group", "describe", "first").out, "the group has no offset here")
+        link.at_source.run("config", "set", "group", "first", f"{limit}=22000")
+        link.until("the change", lambda: "22000" in link.here("config", "get", "group", "first").out)
+
+
 def run_security(suite: Suite, sites: Sites) -> None:
     sites.run(suite, "security: TLS and SCRAM into a secured cluster", mirror_with_scram)
     for name, test in {
@@ -258,5 +282,6 @@ def run_security(suite: Suite, sites: Sites) -> None:
         "a dry run against Kafka": functools.partial(name_missing_permissions, is_kafka=True),
         "ACLs follow": follow_acls,
         "the permissions of dead letters follow": follow_dead_letter_permissions,
+        "the configs of a queue that starts here follow": follow_configs_of_a_queue_that_starts_here,
     }.items():
         sites.run(suite, f"security: {name}", test, long=True)

@@ -87,9 +87,19 @@ io::Task<void> GroupSync::follow_configs_of_unused(Pass& pass, std::string name,
     std::vector<admin::ListedGroup> asked{*here};
     const auto offsets =
         co_await read_group_offsets(host_.local(), std::move(asked), OffsetView::kStored);
+    const meta::ImagePtr image = host_.image_for(pass.link);
+    if (image == nullptr) co_return;
+    const auto is_own_mirror = [&](const std::string& each) {
+      const meta::Topic* topic = image->topic(each);
+      return topic != nullptr && topic->is_mirror() && is_topic_of(pass.link, topic);
+    };
+    const bool has_offsets = offsets[0] && !offsets[0]->committed.empty();
+    if (has_offsets) how = ConfigSync::kNoDeletions;
     if (here->state != "Empty") how = ConfigSync::kMoved;
     // Its topics may be failed over, or those of another link.
-    if (!offsets[0] || !offsets[0]->committed.empty()) how = ConfigSync::kOnlyCompare;
+    if (!offsets[0] ||
+        (has_offsets && std::ranges::none_of(offsets[0]->shared_topics, is_own_mirror)))
+      how = ConfigSync::kOnlyCompare;
   }
   const auto done = co_await copy_configs(pass, std::move(name), how);
   if (!done) pass.on_source_error(done.error());
