@@ -287,13 +287,16 @@ void PartitionCopier::serve(std::shared_ptr<const Manifest> manifest) {
 
 void PartitionCopier::publish(const TierState& state) {
   const Ownership& ownership = services_.objects.ownership;
+  // A resync appends nothing until the manifest says how its truncation has ended.
+  const bool is_unsettled =
+      agrees_ && manifest_->discarded_from && !state.discard_from && !ownership.is_read_only();
   partition_->tiers.report(
       epoch_,
       {.is_bucket_failing = ownership.may_write()
                                 ? failed_after_segments_ == services_.stats.copied_segments.load()
                                 : ownership.is_bucket_failing(),
        .has_problem = !status_.error.empty(),
-       .agrees_after = is_within_log_ ? std::optional(truncations_) : std::nullopt,
+       .agrees_after = is_within_log_ && !is_unsettled ? std::optional(truncations_) : std::nullopt,
        .may_discard_from = may_discard_from_});
   if (!state.is_tiered) return services_.table.erase({status_.topic_id, status_.partition});
   const base::WallMs now = services_.clock.wall_ms();

@@ -197,6 +197,7 @@ class PartitionCopier {
   io::Task<CopyResult<Manifest>> manifest_below(base::Offset end);
   io::Task<CopyResult<>> recall_producers();
   io::Task<CopyResult<>> cut_manifest();
+  bool has_discarded_unlisted();
   io::Task<CopyResult<>> rewrite(bool clears);
   io::Task<CopyResult<>> commit(Manifest next);
   io::Task<CopyResult<>> write_pending();

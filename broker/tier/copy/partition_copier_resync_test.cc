@@ -171,6 +171,17 @@ TEST_P(ResyncedCopy, KeepsThemForAnEarlierTime) {
   EXPECT_EQ(extent(), "0 6 6");
 }
 
+// Goal: a later restore of the topic learns of it from the announcement and the next manifest.
+TEST_P(ResyncedCopy, CountsAsACutIfItDiscardsUnlistedRecords) {
+  auto& copier = discard_from(7);
+  const Manifest announcement = newest();
+  EXPECT_TRUE(awaits_cut());
+  copier.ownership.grant(base::Instant::max());
+  run(copier);
+  EXPECT_GT(newest().cut_ms, announcement.cut_ms);
+  EXPECT_TRUE(bucket.objects.contains(keys.manifest(announcement.name)));
+}
+
 TEST_P(ResyncedCopy, IsNamedByADrillIfNothingIsLeft) {
   shrink_isr(3);
   discard_from(0);

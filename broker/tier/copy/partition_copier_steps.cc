@@ -247,13 +247,26 @@ io::Task<CopyResult<>> PartitionCopier::cut_manifest() {
   co_return co_await commit(std::move(next));
 }
 
+// That counts as a cut, so that a restore to an earlier time does not take the later records.
+bool PartitionCopier::has_discarded_unlisted() {
+  if (manifest_->discarded_from < manifest_->end || discard_from_) return false;
+  const base::Offset from = manifest_->discarded_from.value_or(manifest_->end);
+  // Only a failover appends before the manifest is settled, and it begins an epoch.
+  const auto is_truncated = [&](const Log& log) {
+    return log.end_offset() <= from || log.start_offset() > from ||
+           std::ranges::count(log.epochs().entries(), from, &EpochStart::start) > 0;
+  };
+  return partition_->try_log(is_truncated).value_or(true);
+}
+
 io::Task<CopyResult<>> PartitionCopier::rewrite(bool clears) {
   Manifest next = *manifest_;
   const base::Offset start = partition_->bounds().start;
   if (clears) clear(next, start);
   trim(next, start);
-  if (replaces_manifest_ || ((is_edited_ || clears) && next.discarded_from))
-    next.cut_ms = services_.clock.wall_ms();
+  if (replaces_manifest_ ||
+      (next.discarded_from && (is_edited_ || clears || has_discarded_unlisted())))
+    next.cut_ms = std::max(services_.clock.wall_ms(), next.cut_ms + 1);
   // Without epochs, nothing would show later that this start is not that of the truncated log.
   if (discard_from_ && next.start == next.end) clear(next, std::min(next.start, *discard_from_));
   next.discarded_from = clears ? std::nullopt : discard_to_store();
@@ -303,7 +316,8 @@ io::Task<CopyResult<>> PartitionCopier::write_pending() {
 
 void PartitionCopier::discard_superseded(const Manifest& next) {
   // The cleanup of orphans deletes what a cut has dropped, and the manifest that lists it.
-  if (next.cut_ms != manifest_->cut_ms) return;
+  if (next.cut_ms != manifest_->cut_ms || (manifest_->discarded_from && keeps_cut_records()))
+    return;
   // It also deletes what stays for longer than this process may run.
   if (services_.config.deleted_retention_ms > services_.config.delete_grace_ms) return;
   // Another restore may still need the objects of earlier generations.

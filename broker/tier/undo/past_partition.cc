@@ -92,17 +92,25 @@ class PastSearch {
     end_max_ = std::min(end_max_, std::max(query_.replaced_from, end_));
   }
 
-  // A resync after the time has announced in `later` that it discards the records from `from` on.
-  void pass_resync(const Manifest& later, base::Offset from) {
+  // Finds the new times of a cut that are those of a resync, and leave the listed records alone.
+  void pass_resync(const Manifest& later) {
     const Manifest& manifest = past_.manifest;
-    // No cut will show whether records that were not uploaded yet have been replaced.
-    if (from >= later.end) query_.replaced_from = std::min(query_.replaced_from, from);
-    // Below feature version 11 the announcement has a new time of a cut, although nothing is cut.
-    const bool has_same_end =
-        later.end == manifest.end &&
-        (later.tail.empty() || manifest.tail.empty() ? later.tail == manifest.tail
-                                                     : later.tail.back() == manifest.tail.back());
-    if (has_same_end && later.cut_ms == later.written_ms) uncut_ms_ = later.cut_ms;
+    const auto announced = std::exchange(announced_, later.discarded_from);
+    if (later.cut_ms <= uncut_ms_) return;
+    if (later.discarded_from) {
+      // Below feature version 11, the announcement itself has such a time.
+      const bool has_same_end =
+          later.end == manifest.end &&
+          (later.tail.empty() || manifest.tail.empty() ? later.tail == manifest.tail
+                                                       : later.tail.back() == manifest.tail.back());
+      if (!has_same_end || later.cut_ms != later.written_ms) return;
+      uncut_ms_ = later.cut_ms;
+    } else if (announced && *announced >= manifest.end) {
+      // It has replaced only records that were not uploaded yet.
+      query_.replaced_from = std::min(query_.replaced_from, *announced);
+      uncut_ms_ = later.cut_ms;
+      newest_cut_ms_ = INT64_MAX;
+    }
     limit_end();
   }
 
@@ -151,8 +159,7 @@ class PastSearch {
 
   io::Task<CopyResult<>> follow(Manifest later) {
     Manifest& manifest = past_.manifest;
-    if (later.discarded_from && later.written_ms >= time_ms_)
-      pass_resync(later, *later.discarded_from);
+    pass_resync(later);
     if (later.cut_ms > uncut_ms_) past_.end = PastPartition::End::kDiverged;
     while (past_.end == PastPartition::End::kOpen) {
       const base::Offset from = manifest.end;
@@ -236,6 +243,7 @@ class PastSearch {
   PastPartition past_;
   base::WallMs newest_cut_ms_ = INT64_MAX;
   base::WallMs uncut_ms_ = 0;  // A manifest with a later cut does not continue the past one.
+  std::optional<base::Offset> announced_;  // The last manifest has this as `discarded_from`.
   base::Offset end_max_{INT64_MAX};
   base::Offset end_{0};  // The last known record from before the time ends here.
 };

@@ -194,6 +194,10 @@ TEST_F(Undo, DoesNotContinueWithRecordsFromAfterAResync) {
   commit(180);
   manifest.discarded_from.reset();
   upload();
+  EXPECT_EQ(past(175).manifest.end.value(), 18) << "a failover has kept the records";
+  manifest.cut_ms = 190;
+  --manifest.name.sequence;
+  commit(200);
   EXPECT_EQ(past(175).manifest.end.value(), 13);
   EXPECT_EQ(past(175).end, End::kDiverged);
 }
