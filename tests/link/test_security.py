@@ -270,6 +270,19 @@ def follow_configs_of_a_queue_that_starts_here(sites: Sites) -> None:
         link.at_source.run("config", "set", "group", "first", f"{limit}=22000")
         link.until("the change", lambda: "22000" in link.here("config", "get", "group", "first").out)
 
+        # The source cannot ask for copies of this cluster's own records, nor configure its own group.
+        link.here("topic", "create", "mine")
+        for group in "first", "own":
+            link.here("group", "seek", group, "--type", "share", "--topic", "mine", "--to", "0", "--execute")
+            link.until("the offset", lambda name=group: "mine" in link.here("group", "describe", name).out)
+        link.at_source.run("config", "set", "group", "first", f"{limit}=23000")
+        link.until("a later pass", lambda: "23000" in link.here("config", "get", "group", "first").out)
+        for group in "first", "own":
+            link.at_source.run("config", "set", "group", group, "errors.deadletterqueue.topic.name=dlq.orders",
+                               "errors.deadletterqueue.copy.record.enable=true")
+            link.until("the difference", lambda name=group: f"{name}/errors" in link.run("status", "--wide"))
+            check("dlq.orders" not in link.here("config", "get", "group", group).out, f"{group} has followed")
+
 
 def run_security(suite: Suite, sites: Sites) -> None:
     sites.run(suite, "security: TLS and SCRAM into a secured cluster", mirror_with_scram)

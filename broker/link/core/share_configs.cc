@@ -149,6 +149,15 @@ void ShareConfigCopy::on_moved() {
   if (checksums_.empty()) may_change_ = false;
 }
 
+bool ShareConfigCopy::directs_copies() const {
+  const meta::Configs change = next_change();
+  return enables_copies(change) &&
+         (!enables_copies(here_) || effective_config(change, config::kDeadLetterTopicKey) !=
+                                        effective_config(here_, config::kDeadLetterTopicKey));
+}
+
+void ShareConfigCopy::keep_dead_letters() { kept_.insert(config::kDeadLetterTopicKey); }
+
 // A user gives a config back to the link by setting the source's value.
 bool ShareConfigCopy::is_followed(const Keys& keys) const {
   const std::string ours = joined_configs(here_, keys);

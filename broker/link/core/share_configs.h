@@ -35,6 +35,10 @@ class ShareConfigCopy {
   void keep_deleted();
   // It does the same, and has it stored, because the group may have no members at the next pass.
   void on_moved();
+  // Returns whether the next change turns copies of records on, or sends them to another topic.
+  bool directs_copies() const;
+  // The group reads a topic that is not the link's, whose records the source's users must not get.
+  void keep_dead_letters();
 
   // Returns the configs of the next request, or none if there is nothing to do. An empty value
   // deletes its config. Each request is about one config or about the dead letters, so that a

@@ -38,6 +38,17 @@ io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name
   ShareConfigCopy copy(pass.link, *image, *theirs, image->group_configs(name));
   if (how == ConfigSync::kNoDeletions) copy.keep_deleted();
   if (how == ConfigSync::kMoved) copy.on_moved();
+  const admin::ListedGroup* here = find_listed(pass.local_groups, name);
+  if (may_change && here != nullptr && copy.directs_copies()) {
+    std::vector<admin::ListedGroup> asked{*here};
+    const auto offsets =
+        co_await read_group_offsets(host_.local(), std::move(asked), OffsetView::kStored);
+    if (!offsets[0]) co_return std::unexpected(offsets[0].error());
+    for (const std::string& each : offsets[0]->shared_topics) {
+      const meta::Topic* topic = image->topic(each);
+      if (topic != nullptr && !is_topic_of(pass.link, topic)) copy.keep_dead_letters();
+    }
+  }
   while (may_change) {
     const meta::Configs change = copy.next_change();
     if (change.empty()) break;
@@ -96,8 +107,8 @@ io::Task<void> GroupSync::follow_configs_of_unused(Pass& pass, std::string name,
     const bool has_offsets = offsets[0] && !offsets[0]->committed.empty();
     if (has_offsets) how = ConfigSync::kNoDeletions;
     if (here->state != "Empty") how = ConfigSync::kMoved;
-    // Its topics may be failed over, or those of another link.
-    if (!offsets[0] ||
+    // It may be this cluster's own, and its topics may be failed over or those of another link.
+    if (!offsets[0] || !has_copied_configs(pass.link, image->group_configs(name)) ||
         (has_offsets && std::ranges::none_of(offsets[0]->shared_topics, is_own_mirror)))
       how = ConfigSync::kOnlyCompare;
   }
@@ -116,7 +127,7 @@ io::Task<std::set<std::string>> GroupSync::list_unused_groups(Pass& pass) {
     if (!listed && !listed.error().retriable) list_configured_at_ = pass.began + kPauseAfterRefusal;
     if (listed) names.insert(listed->begin(), listed->end());
   }
-  if (pass.began < list_configured_at_ && !pass.used_share_groups.empty()) {
+  if (pass.began < list_configured_at_) {
     pass.skip("*/*",
               "The link's user needs DescribeConfigs on the source's cluster to find the share "
               "groups whose workers have not run yet. The link asks again each minute.",
@@ -125,7 +136,8 @@ io::Task<std::set<std::string>> GroupSync::list_unused_groups(Pass& pass) {
   std::erase_if(names, [&](const std::string& name) {
     const admin::ListedGroup* theirs = find_listed(pass.source_groups, name);
     const admin::ListedGroup* ours = find_listed(pass.local_groups, name);
-    return ours != nullptr || (theirs != nullptr && !is_share_group(*theirs));
+    return (ours != nullptr && !is_share_group(*ours)) ||
+           (theirs != nullptr && !is_share_group(*theirs));
   });
   co_return names;
 }
