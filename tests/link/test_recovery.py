@@ -188,10 +188,40 @@ def lose_mirror_segment(sites: Sites) -> None:
     link.await_same_logs(a, ["orders"])
 
 
+def restore_the_sources_disk(sites: Sites) -> None:
+    """The source writes other records in the leader epoch of those that it has lost."""
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    topics = ["shorter", "longer"]
+    for topic in topics:
+        create_topic(sites, a, topic, 1)
+    write(a, topics, 10)
+    source.stop()
+    backup = shutil.copytree(source.data, f"{source.data}-backup")
+    source.start()
+    write(a, topics, 20, "lost")
+    link = mirror_all(sites, a, b)
+    link.await_same_logs(a, topics)
+    target.stop()
+    source.stop()
+    shutil.rmtree(source.data)
+    shutil.move(backup, source.data)
+    source.start()
+    for name in "abc":
+        write(a, ["longer"], 20, name)
+    write(a, ["shorter"], 3, "new")
+    source.restart()
+    target.start()
+    await_problems(link, {"shorter-0": "truncated", "longer-0": "truncated"})
+    link.run("resync", "--yes")
+    link.await_same_logs(a, topics)
+
+
 def run_recovery(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "recovery: a failover from a dead source, and back with only the difference": fail_over_and_return,
         "recovery: a lagging compacted mirror stops only if it has missed a tombstone": outlast_tombstones,
         "recovery: no consumer skips the records that a resync replaces": replace_records,
+        "recovery: a source that reuses a leader epoch stops the mirror": restore_the_sources_disk,
         "recovery: a resync copies a segment that the mirror has lost": lose_mirror_segment,
         "recovery: deleted and recreated topics are reported and resolved": report_problems})

@@ -101,4 +101,13 @@ base::BytesView batches_below(base::BytesView records, base::Offset end) {
   return records;
 }
 
+std::optional<std::uint32_t> original_checksum(base::BytesView records, base::Offset offset) {
+  const auto batch = record::BatchView::parse(records);
+  if (!batch || offset < batch->base_offset() || offset > batch->last_offset() ||
+      batch->count() <= batch->last_offset_delta() || batch->has_delete_horizon() ||
+      !batch->crc_ok())
+    return std::nullopt;
+  return batch->crc();
+}
+
 }  // namespace broker

@@ -94,4 +94,8 @@ BatchSurvey survey_batches(base::BytesView records, base::Offset from);
 // Cuts the records off before the first batch whose base offset is not below `end`.
 base::BytesView batches_below(base::BytesView records, base::Offset end);
 
+// Returns the checksum of the first batch if that contains `offset`, and if compaction has not
+// changed it. Two copies of one log then have the same checksum.
+std::optional<std::uint32_t> original_checksum(base::BytesView records, base::Offset offset);
+
 }  // namespace broker

@@ -8,6 +8,28 @@
 #include "common/record/batch_view.h"
 
 namespace broker {
+namespace {
+
+std::optional<FeedStop> stop_after(const Followed& followed) {
+  using Kind = FeedStop::Kind;
+  switch (followed.kind) {
+    case Followed::Kind::kAppended:
+    case Followed::Kind::kNothing:
+      break;
+    case Followed::Kind::kStale:
+    case Followed::Kind::kTruncated:
+      return FeedStop{.kind = Kind::kStale};
+    case Followed::Kind::kNeedsTruncation:
+      return FeedStop{.kind = Kind::kInsideBatch, .batch_start = followed.end};
+    case Followed::Kind::kFailed:
+      return FeedStop{.kind = Kind::kStorage, .why = followed.why};
+    case Followed::Kind::kInvalid:
+      return FeedStop{.kind = Kind::kInvalid, .why = followed.why};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 Followed MirrorFeed::stop_for(FeedStop reason) {
   if (!is_stopped_.exchange(true)) options_.stopped(std::move(reason));
@@ -97,6 +119,9 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       (is_premature && std::exchange(premature_at_, answer.fetch_offset) == answer.fetch_offset)) {
     return stop_for({.kind = Kind::kImpossible});
   }
+  if (options_.comparison == Comparison::kBeforeAgreeing ||
+      (options_.comparison == Comparison::kBeforeAppending && !own.records.empty()))
+    return stop_for({.kind = Kind::kUncompared});
   const auto& tail = options_.checked_tail;
   if (survey.was_compacted && refuses_compacted_ && !looks_back_) {
     own.records = tail ? tail->safe_prefix(own.records, answer.fetch_offset) : base::BytesView();
@@ -116,20 +141,7 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   own.log_start = std::min(answer.log_start, options_.start_max);
   own.leader_epoch = options_.leader_epoch;
   Followed followed = options_.partition->mirror.take_from_source(own);
-  switch (followed.kind) {
-    case Followed::Kind::kAppended:
-    case Followed::Kind::kNothing:
-      break;
-    case Followed::Kind::kStale:
-    case Followed::Kind::kTruncated:
-      return stop_for({.kind = Kind::kStale});
-    case Followed::Kind::kNeedsTruncation:
-      return stop_for({.kind = Kind::kInsideBatch, .batch_start = followed.end});
-    case Followed::Kind::kFailed:
-      return stop_for({.kind = Kind::kStorage, .why = std::move(followed.why)});
-    case Followed::Kind::kInvalid:
-      return stop_for({.kind = Kind::kInvalid, .why = std::move(followed.why)});
-  }
+  if (auto stop = stop_after(followed)) return stop_for(std::move(*stop));
   options_.mirrored_bytes->fetch_add(followed.bytes, std::memory_order_relaxed);
   source_start_.store(answer.log_start.value());
   has_agreed_.store(true, std::memory_order_release);

@@ -30,6 +30,7 @@ struct FeedStop {
     kImpossible,   // A batch has an offset or an epoch that the source has not reached.
     kAllDeleted,   // The source starts at the mirror's end, perhaps on another branch.
     kLacksLast,    // The source does not have the mirror's last batch.
+    kUncompared,   // The epochs agree, and the owner has yet to compare the last batch.
     kInvalid,
     kStorage,
     kStale,  // The partition has another role.
@@ -45,6 +46,8 @@ struct FeedStop {
 
 class MirrorFeed final : public Follower {
  public:
+  // Says when the feed stops with kUncompared.
+  enum class Comparison : std::uint8_t { kNever, kBeforeAppending, kBeforeAgreeing };
   struct Options {
     std::shared_ptr<Partition> partition;
     base::LeaderEpoch leader_epoch;
@@ -54,6 +57,7 @@ class MirrorFeed final : public Follower {
     // Compaction at the source can move the end of an epoch beyond a divergence. With this, the
     // logs agree only if the source has a batch of the mirror's last epoch at its end or later.
     bool needs_last_batch = false;
+    Comparison comparison = Comparison::kNever;
     // The feed follows the source's log start offset only this far, and its owner does the rest.
     base::Offset start_max{0};
     // These gaps are accepted in spite of refuse_compacted(). It may be null.

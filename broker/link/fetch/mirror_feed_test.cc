@@ -39,6 +39,7 @@ class FeedFromSource : public testing::Test {
         .source_leader = kSourceLeader,
         .source_leader_epoch = base::LeaderEpoch(source_epoch),
         .needs_last_batch = needs_last_batch,
+        .comparison = comparison,
         .mirrored_bytes = bytes,
         .stopped = [this](const FeedStop& stop) { stops.push_back(stop.kind); }});
     loop->assign({{{{1, 1}, index}, feed, {"t", kSourceTopic}}});
@@ -87,6 +88,7 @@ class FeedFromSource : public testing::Test {
       std::make_shared<std::atomic<std::uint64_t>>();
   std::shared_ptr<MirrorFeed> feed;
   bool needs_last_batch = false;
+  MirrorFeed::Comparison comparison = MirrorFeed::Comparison::kNever;
   Stops stops;
 };
 
@@ -169,6 +171,21 @@ TEST_F(FeedFromSource, LooksForItsLastBatchInACompactedSource) {
   answer({}, batch(2, 5));
   EXPECT_EQ(stops, Stops{FeedStop::Kind::kLacksLast});
   EXPECT_EQ(end(), base::Offset(2));
+}
+
+// Goal: an idle partition needs a comparison only if its source is known to have reused an epoch.
+TEST_F(FeedFromSource, AppendsNothingBeforeAComparison) {
+  comparison = MirrorFeed::Comparison::kBeforeAppending;
+  assign();
+  answer({});
+  EXPECT_TRUE(feed->has_agreed());
+  answer({}, batch(0, 4));
+  comparison = MirrorFeed::Comparison::kBeforeAgreeing;
+  assign();
+  answer({});
+  EXPECT_FALSE(feed->has_agreed());
+  EXPECT_EQ(stops, Stops(2, FeedStop::Kind::kUncompared));
+  EXPECT_EQ(end(), base::Offset(0));
 }
 
 // Goal: the word of the source's leader alone deletes no record.

@@ -63,7 +63,7 @@ class MirrorSet {
     kPaused,    // The source's leader is known, and only asked for its end offset.
     kRanging,   // The source is being asked for its start and end offsets.
     kChecking,  // A TombstoneCheck runs, or waits for its turn.
-    kAsking,    // The source is being asked how the transactions at a gap have ended.
+    kAsking,    // The source is being asked for a batch, or how transactions have ended.
     kCutting,
   };
   struct Item {
@@ -95,6 +95,10 @@ class MirrorSet {
     std::string missed;
     bool has_check_failed = false;  // Its problem stays in the status during the next one.
     std::optional<SourceGap> gap;   // The next feed may pass it.
+    // The batch before this offset was compared with the source's after the last interruption.
+    std::optional<base::Offset> compared_end;
+    int failed_comparisons = 0;
+    bool is_epoch_reused = false;  // The source writes other records in an epoch of the mirror's.
     std::int64_t skipped_count = 0;
     // These two are about the skips since the logs last agreed.
     int skips_in_a_row = 0;
@@ -196,6 +200,7 @@ class MirrorSet {
     base::Offset from;
     std::int32_t bytes_max = 1;
     bool is_read_committed = false;
+    bool waits = false;  // The records may have to come from a bucket.
 
     std::string subject() const;
   };
@@ -208,6 +213,16 @@ class MirrorSet {
   io::Task<client::Try<SourceGap::Marker>> find_marker(Asked asked, const SourceGap* gap,
                                                        SourceGap::Transaction transaction);
   io::Task<client::Try<CheckAnswer>> read_committed(Asked asked, base::Offset from);
+
+  // These are in mirror_set_comparisons.cc.
+  static MirrorFeed::Comparison comparison_for(Item& item);
+  io::Task<void> compare_batch(Items::iterator at, base::Offset end);
+  // It has no value if the batch is deleted or compacted.
+  using Checksum = client::Try<std::optional<std::uint32_t>>;
+  io::Task<Checksum> own_checksum(Asked asked, std::shared_ptr<Partition> partition,
+                                  base::Offset offset);
+  io::Task<Checksum> fetch_checksum(Asked asked, CheckRead read);
+  void on_reused_epoch(Items::iterator at);
 
   Node& node_;
   meta::Link link_;

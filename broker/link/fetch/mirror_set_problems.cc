@@ -49,6 +49,8 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
       if (item.is_in(meta::MirrorState::kResyncing))
         return drop(at, bounds.start, StartsOver{bounds.start});
       return on_compacted(at);
+    case FeedStop::Kind::kUncompared:
+      return scope_.spawn(compare_batch(at, bounds.end));
     case FeedStop::Kind::kNeedsEpoch:
       item.needs_epoch = stop.epoch;
       has_news_ = true;
@@ -99,6 +101,8 @@ void MirrorSet::on_divergence(Items::iterator at, EpochEnd source) {
   const Partition::Bounds bounds = item.partition->bounds();
   const auto ours = item.partition->end_of_epoch(source.leader_epoch);
   const base::Offset from = std::min(source.end, ours ? ours->start : bounds.end);
+  if (source.leader_epoch.value() == item.source.leader_epoch) return on_reused_epoch(at);
+  if (item.compared_end != from) return scope_.spawn(compare_batch(at, from));
   if (!item.is_in(meta::MirrorState::kResyncing))
     return halt_as_truncated(at, truncation_message(from, bounds.end));
   if (!item.partition->config()->compacts) return drop(at, from, EpochDiverges{source});
@@ -242,12 +246,14 @@ void MirrorSet::on_agreed(Item& item) {
 void MirrorSet::retry(Items::iterator at, Problem problem, const std::string& message) {
   enter(at, Phase::kWaiting);
   Item& item = at->second;
+  item.compared_end.reset();
   item.retry_at = home().now() + item.backoff.next();
   if (item.backoff.failures() >= kMirrorFailuresUntilProblem) set_problem(item, problem, message);
 }
 
 void MirrorSet::halt(Items::iterator at, Problem problem, const std::string& message) {
   enter(at, Phase::kWaiting);
+  at->second.compared_end.reset();
   at->second.retry_at = home().now() + kMirrorProblemPause;
   set_problem(at->second, problem, message);
 }

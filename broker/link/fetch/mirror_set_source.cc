@@ -165,6 +165,7 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
   // The first observation of the source's end does not wait for the next second.
   if (!item.lag.observed_at()) ends_due_at_ = {};
   if (link_.paused && !item.is_in(meta::MirrorState::kResyncing)) {
+    item.compared_end.reset();
     enter(at, Phase::kPaused);
     return;
   }
@@ -207,6 +208,7 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
           item.partition->config()->compacts &&
           (item.is_in(meta::MirrorState::kResyncing) ||
            (item.checked_tail == nullptr && !MUTANT("link-trusts-compacted-epochs"))),
+      .comparison = comparison_for(item),
       .start_max = item.source_start.confirmed(),
       .checked_tail = item.checked_tail,
       .gap = std::exchange(item.gap, std::nullopt),

@@ -136,8 +136,8 @@ io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked a
   const ListedTopic::Partition own{node_.broker_id.value(), at->second.leader_epoch.value()};
   const ListedTopic::Partition leader = read.is_source ? asked.question.leader : own;
   client::FetchCall call{.request = {.max_bytes = read.bytes_max}};
-  if (read.is_read_committed) {
-    call.request.isolation_level = 1;
+  if (read.is_read_committed) call.request.isolation_level = 1;
+  if (read.is_read_committed || read.waits) {
     call.request.min_bytes = 1;
     call.request.max_wait_ms =
         static_cast<std::int32_t>(kMirrorPauseMax / std::chrono::milliseconds(1));

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "broker/partition/partition.h"
 #include "broker/tier/core/backup.h"
@@ -14,6 +16,7 @@
 #include "common/wire/msg/delete_records_response.h"
 #include "proto/link.pb.h"
 #include "proto/link_methods.h"
+#include "tests/sim/cluster/disk_backup.h"
 #include "tests/sim/cluster/tier/tiered_cluster.h"
 #include "tests/sim/cluster/tier/tiered_workloads.h"
 
@@ -27,7 +30,8 @@ class TieredFailback : private TieredCluster {
         standby_(at, {.controllers = 1, .shared_facts = &cluster.facts, .site = "standby"}) {}
 
   void run() {
-    if (world.seed() % 5 == 2) {
+    const bool is_finalized = world.seed() % 3 != 1;
+    if (!is_finalized) {
       for (auto& each : cluster.controllers) each->level_max = base::kLossLevel - 1;
     }
     cluster.start();
@@ -58,6 +62,8 @@ class TieredFailback : private TieredCluster {
     if (!await_same_end()) return;
     settle(topic_);
     if (!await_remote(topic_)) return;
+    // This waits for a loss, which only a finalized cluster stores.
+    if (is_finalized && world.seed() % 4 == 2) restore_the_sources_disks();
     const std::int64_t start = random.chance(1, 3) ? miss_deleted_records() : 0;
     fail_over(*this);
     write(topic_);
@@ -102,6 +108,56 @@ class TieredFailback : private TieredCluster {
     call_until(site, proto::methods::kAlterMirrors, request.SerializeAsString(),
                [this](const meta::Image& image) { return !image.topic(topic_)->is_mirror(); });
     world.run_for(std::chrono::seconds(1));
+  }
+
+  // The source writes other records in the same leader epochs, while the mirror is down.
+  void restore_the_sources_disks() {
+    Cluster& source = standby_.cluster;
+    ControllerMachine& controller = *source.controllers.front();
+    const base::Offset snapshot_end = end_at(standby_);
+    standby_.stop_all(standby_.any_broker(), true);
+    std::vector<std::pair<SimDisk*, DiskBackup>> snapshots{
+        {&controller.disk, back_up(controller.disk)}};
+    for (const auto& broker : source.brokers)
+      snapshots.emplace_back(&broker->disk, back_up(broker->disk));
+    standby_.start_all();
+    standby_.write(topic_);
+    standby_.settle(topic_);
+    if (!await_same_end() || (random.chance(1, 2) && !await_remote(topic_))) return;
+    stop_all(any_broker(), true);
+
+    controller.crash(false);
+    for (const auto& broker : source.brokers) broker->crash(false);
+    for (const auto& [disk, files] : snapshots) restore(*disk, files);
+    source.forget_leaders();
+    forget_from(topic_, snapshot_end.value());
+    watch.on_lineage_lost(topic_, 0);
+    controller.start();
+    standby_.start_all();
+    for (auto count = random.between(1, 3); count > 0; --count) standby_.write(topic_);
+    // Its epoch must not stay below the mirror's, which would count as another topic.
+    standby_.stop_all(standby_.any_broker(), true);
+    standby_.start_all();
+    standby_.write(topic_);
+    standby_.settle(topic_);
+
+    start_all();
+    const auto is_reported = [this] {
+      for (const auto& [id, loss] : watch.image().losses()) {
+        if (loss->kind == meta::LossKind::kNotMirrored) return true;
+      }
+      return false;
+    };
+    if (!await("the report of the lost records", is_reported)) return;
+    proto::AlterMirrorsRequest request;
+    request.set_link("link");
+    request.set_action(proto::AlterMirrorsRequest::RESYNC);
+    const auto attempt = watch.image().topic(topic_)->mirror->attempt;
+    call_until(
+        *this, proto::methods::kAlterMirrors, request.SerializeAsString(),
+        [&](const meta::Image& image) { return image.topic(topic_)->mirror->attempt != attempt; });
+    await_resync();
+    if (await_same_end()) await_remote(topic_);
   }
 
   // The source deletes records while the tiered mirror is down. Returns the source's new start.
