@@ -37,13 +37,16 @@ bool has_missed_removal(const Leadership& led, const CopyTerms& terms,
          (follower.end < led.epoch_start() && !led.may_lead(follower.id));
 }
 
-// A follower that ends where a mirror's leader has started over has no record to lose, but may have
-// the producers of another branch.
-bool needs_generation(const PartitionRole& role, const LeaderCompaction& log,
+// A follower from before a mirror's leader has started over may have other records in the same
+// epochs. If it ends at the log's start, it may still have the producers of another branch.
+bool needs_generation(const ReplicaState& state, const LeaderCompaction& log,
                       const FollowerCopy& follower) {
-  return log.is_compacted ||
-         ((role.is_mirror || role.promoted_epoch) && follower.end == log.log_start &&
-          follower.terms.generation < log.generation);
+  if (log.is_compacted) return true;
+  if (follower.terms.generation >= log.generation) return false;
+  const PartitionRole& role = state.role();
+  return role.is_mirror || (role.promoted_epoch && (follower.end == log.log_start ||
+                                                    (follower.last_epoch < role.promoted_epoch &&
+                                                     !state.leadership()->may_lead(follower.id))));
 }
 
 }  // namespace
@@ -56,7 +59,7 @@ std::optional<CopyTerms> demand_recopy(const ReplicaState& state, const LeaderCo
       .generation = std::max(log.generation, generation_of(unclean)),
       .stamp = (std::int64_t{state.leader_epoch().value()} << 32) | (log.removal_count + 1)};
   if (has_missed_removal(*state.leadership(), terms, follower) ||
-      (needs_generation(state.role(), log, follower) &&
+      (needs_generation(state, log, follower) &&
        has_other_generation(state, terms.generation, follower))) {
     return terms;
   }

@@ -51,6 +51,21 @@ TEST_F(Recopy, AnEmptyLogOfAFormerMirrorBeginsAtTheLeadersStart) {
   EXPECT_FALSE(starts_over(10));
 }
 
+// Goal: a follower that has missed a new copy of an uncompacted mirror does not continue the old
+// one.
+TEST_F(Recopy, AMirrorsGenerationCountsWhereverTheFollowerEnds) {
+  leader = {.generation = 7};
+  EXPECT_FALSE(fetch(3, 90));
+  role.is_mirror = true;
+  elect(1, 6);
+  EXPECT_TRUE(fetch(3, 90));
+  role.is_mirror = false;
+  role.promoted_epoch = LeaderEpoch(7);
+  elect(1, 7);
+  EXPECT_TRUE(fetch(3, 90));
+  EXPECT_FALSE(fetch(2, 90));
+}
+
 // Goal: a new leader's high watermark may be too low and its `removed_end` too high. Neither lets
 // an absent replica pass, nor empties one that may be elected.
 TEST_F(Recopy, SparesReplicasThatMayLead) {

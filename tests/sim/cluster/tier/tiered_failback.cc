@@ -149,6 +149,7 @@ class TieredFailback : private TieredCluster {
       return false;
     };
     if (!await("the report of the lost records", is_reported)) return;
+    stop(any_broker(), true);
     proto::AlterMirrorsRequest request;
     request.set_link("link");
     request.set_action(proto::AlterMirrorsRequest::RESYNC);
@@ -157,7 +158,10 @@ class TieredFailback : private TieredCluster {
         *this, proto::methods::kAlterMirrors, request.SerializeAsString(),
         [&](const meta::Image& image) { return image.topic(topic_)->mirror->attempt != attempt; });
     await_resync();
-    if (await_same_end()) await_remote(topic_);
+    if (!await_same_end()) return;
+    start_all();
+    settle(topic_);
+    await_remote(topic_);
   }
 
   // The source deletes records while the tiered mirror is down. Returns the source's new start.
