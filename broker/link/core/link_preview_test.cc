@@ -43,11 +43,6 @@ TEST(LinkPreview, NamesWhatIsMissing) {
       {[](auto& l, auto& f) { l.reverse = f.are_mirrors_denied = true; }, "Describe Cluster"},
       {[&](auto&, auto& f) { f.topics[0].configs = tiered; }, "The source tiers 'orders'"},
       {[&](auto& l, auto& f) { f.topics[0].configs = tiered, l.tier_mirrors = true; }, ""},
-      {[&](auto& l, auto& f) {
-         f.topics[0].configs = tiered, l.tier_mirrors = true;
-         f.topics[0].plan.action = TopicPlan::Action::kTakeOver;
-       },
-       "no broker of an earlier release"},
       {[](auto&, auto& f) { f.acls = SourceAcls{.groups_here = {"billing"}}; },
        "both clusters have: 'billing'"},
       {[](auto&, auto& f) { f.is_before_kafka_2_8 = true; }, "older than Apache Kafka 2.8"},
@@ -71,6 +66,18 @@ TEST(LinkPreview, NamesWhatIsMissing) {
     ASSERT_EQ(lines.size(), expected.empty() ? 0U : 1U) << expected;
     if (!lines.empty()) EXPECT_THAT(lines[0], testing::HasSubstr(expected));
   }
+}
+
+TEST(LinkPreview, WarnsOfEarlierReleasesInATieredReversal) {
+  meta::Link link{.name = "old", .topics = {"*"}};
+  link.tier_mirrors = true;
+  const PreviewFacts facts{
+      .topics = {{.listed = {"orders", {1, 1}},
+                  .plan = {TopicPlan::Action::kTakeOver},
+                  .allowed = 0xFFFF,
+                  .configs = SourceConfigs{{"remote.storage.enable", {"true", true}}}}}};
+  EXPECT_THAT(preview_of(link, meta::Image(), {}, {}, facts).warnings,
+              testing::ElementsAre(testing::HasSubstr("no broker of an earlier release")));
 }
 
 // Goal: a preview says when the link would wait for ACLs, which only an authorizer here needs.
