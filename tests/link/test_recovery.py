@@ -192,7 +192,7 @@ def restore_the_sources_disk(sites: Sites) -> None:
     """The source writes other records in the leader epoch of those that it has lost."""
     source, target = two_nodes(sites)
     a, b = source.bootstrap, target.bootstrap
-    topics = ["shorter", "longer"]
+    topics = ["shorter", "longer", "equal"]
     for topic in topics:
         create_topic(sites, a, topic, 1)
     write(a, topics, 10)
@@ -210,9 +210,14 @@ def restore_the_sources_disk(sites: Sites) -> None:
     for name in "abc":
         write(a, ["longer"], 20, name)
     write(a, ["shorter"], 3, "new")
+    write(a, ["equal"], 20, "new")
     source.restart()
     target.start()
     await_problems(link, {"shorter-0": "truncated", "longer-0": "truncated"})
+    promotion = link.attempt("promote", "--topics", "equal", "--yes", "--max-wait", "8s")
+    check(promotion.status != 0, f"other records are promoted\n{promotion.text()}")
+    target.restart()
+    await_problems(link, {f"{topic}-0": "truncated" for topic in topics})
     link.run("resync", "--yes")
     link.await_same_logs(a, topics)
 

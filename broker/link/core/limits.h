@@ -29,8 +29,9 @@ inline constexpr std::chrono::milliseconds kMirrorPauseMin{25};
 inline constexpr std::chrono::milliseconds kMirrorPauseMax{1000};
 inline constexpr std::chrono::seconds kMirrorProblemPause{5};
 inline constexpr std::uint32_t kMirrorFailuresUntilProblem = 5;
-// A mirror tries this often to compare its last batch, and then relies on the leader epochs.
-inline constexpr int kComparisonAttempts = 4;
+// A mirror tries this long to compare its last batch, and then relies on the leader epochs.
+inline constexpr std::chrono::seconds kComparisonTimeout{3};
+inline constexpr std::chrono::milliseconds kComparisonPause{100};
 // Stale metadata and a restored source look alike at first. They are told apart after this time.
 inline constexpr std::chrono::seconds kStaleSourceMetadataMax{30};
 // The source's end offsets that a mirror has not reached. Beyond this, the lag is less exact.

@@ -101,13 +101,21 @@ base::BytesView batches_below(base::BytesView records, base::Offset end) {
   return records;
 }
 
-std::optional<std::uint32_t> original_checksum(base::BytesView records, base::Offset offset) {
+std::optional<bool> BatchIdentity::differs_from(const BatchIdentity& other) const {
+  if (header != other.header) return true;
+  return checksum && other.checksum ? std::optional(checksum != other.checksum) : std::nullopt;
+}
+
+std::optional<BatchIdentity> identify_batch(base::BytesView records, base::Offset offset) {
   const auto batch = record::BatchView::parse(records);
   if (!batch || offset < batch->base_offset() || offset > batch->last_offset() ||
-      batch->count() <= batch->last_offset_delta() || batch->has_delete_horizon() ||
-      !batch->crc_ok())
+      batch->count() == 0 || !batch->crc_ok())
     return std::nullopt;
-  return batch->crc();
+  BatchIdentity identity{.header = {batch->base_offset().value(), batch->last_offset().value(),
+                                    batch->producer_id().value(), batch->base_sequence()}};
+  if (batch->count() > batch->last_offset_delta() && !batch->has_delete_horizon())
+    identity.checksum = batch->crc();
+  return identity;
 }
 
 }  // namespace broker

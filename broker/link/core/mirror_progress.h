@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -94,8 +95,16 @@ BatchSurvey survey_batches(base::BytesView records, base::Offset from);
 // Cuts the records off before the first batch whose base offset is not below `end`.
 base::BytesView batches_below(base::BytesView records, base::Offset end);
 
-// Returns the checksum of the first batch if that contains `offset`, and if compaction has not
-// changed it. Two copies of one log then have the same checksum.
-std::optional<std::uint32_t> original_checksum(base::BytesView records, base::Offset offset);
+// What tells a batch from another one at its offsets.
+struct BatchIdentity {
+  // Compaction keeps the first and the last offset, the producer's ID and the sequence.
+  std::array<std::int64_t, 4> header{};
+  std::optional<std::uint32_t> checksum;  // A batch that compaction has changed has none.
+
+  // Returns nothing if that cannot be told.
+  std::optional<bool> differs_from(const BatchIdentity& other) const;
+};
+// Returns nothing unless the first batch is intact, has a record, and contains `offset`.
+std::optional<BatchIdentity> identify_batch(base::BytesView records, base::Offset offset);
 
 }  // namespace broker

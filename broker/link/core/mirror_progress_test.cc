@@ -149,18 +149,24 @@ TEST(MirrorSurvey, FindsMissingOffsetsAndTheLargestEpoch) {
   EXPECT_EQ(survey_batches(both, base::Offset(10)).largest_epoch, base::LeaderEpoch(3));
 }
 
-TEST(OriginalChecksum, IsOnlyThatOfAnIntactBatchWithTheOffset) {
+TEST(BatchIdentity, TellsIntactBatchesApart) {
   const auto batch = [](base::WallMs time) {
     record::BatchBuilder builder({.base_offset = base::Offset(5)});
     builder.add(time, std::nullopt, std::nullopt);
     return builder.build();
   };
   base::Bytes ours = batch(1);
-  EXPECT_NE(original_checksum(ours, base::Offset(5)).value(),
-            original_checksum(batch(2), base::Offset(5)).value());
-  for (const int offset : {4, 6}) EXPECT_FALSE(original_checksum(ours, base::Offset(offset)));
+  const BatchIdentity own = identify_batch(ours, base::Offset(5)).value();
+  BatchIdentity other = identify_batch(batch(2), base::Offset(5)).value();
+  EXPECT_EQ(own.differs_from(own), false);
+  EXPECT_EQ(own.differs_from(other), true);
+  other.checksum.reset();
+  EXPECT_EQ(own.differs_from(other), std::nullopt);
+  ++other.header[1];
+  EXPECT_EQ(own.differs_from(other), true);
+  for (const int offset : {4, 6}) EXPECT_FALSE(identify_batch(ours, base::Offset(offset)));
   ours.back() ^= std::byte{1};
-  EXPECT_FALSE(original_checksum(ours, base::Offset(5)));
+  EXPECT_FALSE(identify_batch(ours, base::Offset(5)));
 }
 
 }  // namespace

@@ -72,6 +72,7 @@ class MirrorFeed final : public Follower {
   // Any thread may call these.
   // Returns whether the source has answered a fetch, and so confirmed that the two logs agree.
   bool has_agreed() const { return has_agreed_.load(std::memory_order_acquire); }
+  bool awaits_comparison() const { return options_.comparison != Comparison::kNever; }
   base::Offset source_start() const { return base::Offset(source_start_.load()); }
   void refuse_compacted(bool refuses) { refuses_compacted_.store(refuses); }
   // The feed takes no further answer.

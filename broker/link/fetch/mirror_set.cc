@@ -180,6 +180,8 @@ void MirrorSet::tend(Items::iterator at) {
   item.feed->refuse_compacted(refuses_compacted);
   if (!refuses_compacted) item.check_count = 0;
   if (!item.feed->has_agreed()) return;
+  if (item.is_in(meta::MirrorState::kPromoting) && item.feed->awaits_comparison())
+    return scope_.spawn(compare_batch(at, item.partition->bounds().end));
   on_agreed(item);
   follow_start(item);
   if ((item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item)) ||

@@ -97,7 +97,6 @@ class MirrorSet {
     std::optional<SourceGap> gap;   // The next feed may pass it.
     // The batch before this offset was compared with the source's after the last interruption.
     std::optional<base::Offset> compared_end;
-    int failed_comparisons = 0;
     bool is_epoch_reused = false;  // The source writes other records in an epoch of the mirror's.
     std::int64_t skipped_count = 0;
     // These two are about the skips since the logs last agreed.
@@ -153,6 +152,7 @@ class MirrorSet {
   void take_topic(Items::iterator at, const wire::MetadataResponse::MetadataResponseTopic* topic,
                   const std::map<std::int32_t, io::Address>& brokers);
   void start_fetching(Items::iterator at, const io::Address& address);
+  void start_feed(Items::iterator at, const io::Address& address);
   static Asked question_for(Items::iterator at);
   void ask_for_offsets(bool all);
   io::Task<void> read_ends(std::int32_t leader, std::vector<Asked> asked);
@@ -177,6 +177,7 @@ class MirrorSet {
 
   // These are in mirror_set_skips.cc.
   void halt_as_truncated(Items::iterator at, const std::string& message);
+  bool has_stored_truncation(Items::iterator at) const;
   bool keeps_lost_records(Items::iterator at);
   void on_gap(Items::iterator at, OffsetRange gap);
   io::Task<void> skip_gaps();
@@ -200,7 +201,7 @@ class MirrorSet {
     base::Offset from;
     std::int32_t bytes_max = 1;
     bool is_read_committed = false;
-    bool waits = false;  // The records may have to come from a bucket.
+    base::Instant deadline = base::Instant::max();
 
     std::string subject() const;
   };
@@ -215,13 +216,13 @@ class MirrorSet {
   io::Task<client::Try<CheckAnswer>> read_committed(Asked asked, base::Offset from);
 
   // These are in mirror_set_comparisons.cc.
-  static MirrorFeed::Comparison comparison_for(Item& item);
+  MirrorFeed::Comparison comparison_for(Items::iterator at);
   io::Task<void> compare_batch(Items::iterator at, base::Offset end);
-  // It has no value if the batch is deleted or compacted.
-  using Checksum = client::Try<std::optional<std::uint32_t>>;
-  io::Task<Checksum> own_checksum(Asked asked, std::shared_ptr<Partition> partition,
-                                  base::Offset offset);
-  io::Task<Checksum> fetch_checksum(Asked asked, CheckRead read);
+  // It has no value if the batch is gone.
+  using Identity = client::Try<std::optional<BatchIdentity>>;
+  io::Task<Identity> read_own_identity(Asked asked, std::shared_ptr<Partition> partition,
+                                       CheckRead read);
+  io::Task<Identity> fetch_identity(Asked asked, CheckRead read);
   void on_reused_epoch(Items::iterator at);
 
   Node& node_;

@@ -1,65 +1,69 @@
 // MirrorSet: how it finds that the source has other records in a leader epoch of the mirror's, as
 // it does after a restore of its disks. The epochs cannot show that, so it compares one batch.
+#include <algorithm>
 #include <utility>
 
 #include "broker/link/fetch/mirror_set.h"
 #include "common/admin/requests.h"
 #include "common/base/mutant.h"
-#include "common/base/return_if_error.h"
 
 namespace broker {
 
-MirrorFeed::Comparison MirrorSet::comparison_for(Item& item) {
+MirrorFeed::Comparison MirrorSet::comparison_for(Items::iterator at) {
   using enum MirrorFeed::Comparison;
+  Item& item = at->second;
   const Partition::Bounds bounds = item.partition->bounds();
   if (bounds.start == bounds.end || MUTANT("link-trusts-reused-epochs")) {
     item.is_epoch_reused = false;
     return kNever;
   }
   if (item.is_epoch_reused) return kBeforeAgreeing;
+  if (item.compared_end == bounds.end) return kNever;
   // An idle partition costs no read, which might have to come from a bucket.
-  return item.compared_end == bounds.end ? kNever : kBeforeAppending;
+  return has_stored_truncation(at) ? kBeforeAgreeing : kBeforeAppending;
 }
 
 io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
   enter(at, Phase::kAsking);
   const Asked asked = question_for(at);
-  const CheckRead read{.from = end - 1, .waits = true};
-  const Checksum ours = co_await own_checksum(asked, at->second.partition, read.from);
-  Checksum theirs = ours;
-  if (ours && *ours) theirs = co_await fetch_checksum(asked, read);
+  const auto partition = at->second.partition;
+  // The pause lets the step end that has started this.
+  co_await io::pause_for(home(), base::Duration{});
+  const CheckRead read{.from = end - 1, .deadline = home().now() + kComparisonTimeout};
+  const Identity ours = co_await read_own_identity(asked, partition, read);
+  Identity theirs = ours;
+  if (ours && *ours) theirs = co_await fetch_identity(asked, read);
   at = find(asked.key, asked.turn);
   if (at == items_.end()) co_return;
   step_soon();
   Item& item = at->second;
-  if (!theirs && ++item.failed_comparisons < kComparisonAttempts) {
-    co_return retry(at, proto::MirrorPartitionStatus::UNAVAILABLE,
-                    "The mirror's last batch cannot be compared with the source's: " +
-                        theirs.error().what + ".");
-  }
   // An outage of a bucket must not stop the copying of new records.
   if (!theirs) {
     node_.diag.warn("link", "a mirror could not compare its last batch with the source's",
                     {{"link", link_.name},
-                     {"partition", item.partition->name().to_string()},
+                     {"partition", partition->name().to_string()},
                      {"error", theirs.error().what}});
   }
-  item.failed_comparisons = 0;
-  if (theirs && *theirs) item.is_epoch_reused = *theirs != *ours;
+  // An earlier leader has seen a loss that the epochs no longer show.
+  if (end == partition->bounds().end && has_stored_truncation(at)) item.is_epoch_reused = true;
+  const auto own = ours.value_or(std::nullopt);
+  if (const auto other = theirs.value_or(std::nullopt); own && other)
+    item.is_epoch_reused = own->differs_from(*other).value_or(item.is_epoch_reused);
   if (item.is_epoch_reused) co_return on_reused_epoch(at);
   item.compared_end = end;
   enter(at, Phase::kWaiting);
 }
 
-io::Task<MirrorSet::Checksum> MirrorSet::own_checksum(Asked asked,
-                                                      std::shared_ptr<Partition> partition,
-                                                      base::Offset offset) {
+io::Task<MirrorSet::Identity> MirrorSet::read_own_identity(Asked asked,
+                                                           std::shared_ptr<Partition> partition,
+                                                           CheckRead read) {
+  const base::Offset offset = read.from;
   const Partition::Bounds bounds = partition->bounds();
-  if (offset < bounds.local_start) {
+  if (offset < std::max(bounds.start, bounds.local_start)) {
     // No consumer can read during a resync.
     if (offset < bounds.start || bounds.is_resyncing) co_return std::nullopt;
-    const CheckRead read{.is_source = false, .from = offset, .waits = true};
-    co_return co_await fetch_checksum(std::move(asked), read);
+    read.is_source = false;
+    co_return co_await fetch_identity(std::move(asked), read);
   }
   const auto slice = partition->try_log([&](Log& log) {
     return log.read({.from = offset,
@@ -69,33 +73,42 @@ io::Task<MirrorSet::Checksum> MirrorSet::own_checksum(Asked asked,
                      .may_block = true});
   });
   if (!slice || !*slice || (*slice)->bytes.length == 0) co_return std::nullopt;
-  auto read = [bytes = (*slice)->bytes, offset]() -> Checksum {
+  auto identify = [bytes = (*slice)->bytes, offset]() -> Identity {
     base::Bytes batch(bytes.length);
     const auto done = bytes.file->read_at(batch, bytes.position);
     if (!done) return std::unexpected(client::Error{.what = done.error().what});
-    return original_checksum(batch, offset);
+    return identify_batch(batch, offset);
   };
-  co_return co_await io::run_blocking(home(), std::move(read));
+  co_return co_await io::run_blocking(home(), std::move(identify));
 }
 
-io::Task<MirrorSet::Checksum> MirrorSet::fetch_checksum(Asked asked, CheckRead read) {
-  const auto answer = co_await fetch_for_check(std::move(asked), read);
-  CO_RETURN_IF_ERROR(answer);
-  if ((*answer)->error_code == wire::ErrorCode::kOffsetOutOfRange) co_return std::nullopt;
-  CO_RETURN_IF_ERROR(admin::accepted(read.subject(), (*answer)->error_code));
-  const base::BytesView records = (*answer)->records.bytes;
-  if (records.empty()) co_return std::unexpected(admin::missing_from_response(read.subject()));
-  co_return original_checksum(records, read.from);
+// It polls, because a fetch that waited for a bucket would delay those of all other partitions.
+io::Task<MirrorSet::Identity> MirrorSet::fetch_identity(Asked asked, CheckRead read) {
+  client::Error error = admin::missing_from_response(read.subject());
+  while (home().now() + kComparisonPause < read.deadline &&
+         find(asked.key, asked.turn) != items_.end()) {
+    const auto answer = co_await fetch_for_check(asked, read);
+    if (!answer) {
+      error = answer.error();
+    } else if ((*answer)->error_code == wire::ErrorCode::kOffsetOutOfRange) {
+      co_return std::nullopt;
+    } else if (const auto good = admin::accepted(read.subject(), (*answer)->error_code); !good) {
+      error = good.error();
+    } else if (!(*answer)->records.bytes.empty()) {
+      co_return identify_batch((*answer)->records.bytes, read.from);
+    }
+    co_await io::pause_for(home(), kComparisonPause);
+  }
+  co_return std::unexpected(std::move(error));
 }
 
 // A follower that misses a truncation could not find it by the epochs either, so the log is
 // emptied.
 void MirrorSet::on_reused_epoch(Items::iterator at) {
   constexpr const char* kMessage =
-      "The source has lost records that the mirror has, and uses their leader epoch again, as "
-      "after a restore of its disks. "
-      "Run `moldau link resync` to drop all records here and copy the source's again, or `moldau "
-      "link failover` to keep them.";
+      "The source has lost records that the mirror has, and its leader epochs do not show which, "
+      "as after a restore of its disks. Run `moldau link resync` to drop all records here and copy "
+      "the source's again, or `moldau link failover` to keep them.";
   Item& item = at->second;
   item.is_epoch_reused = true;
   if (!item.is_in(meta::MirrorState::kResyncing)) return halt_as_truncated(at, kMessage);

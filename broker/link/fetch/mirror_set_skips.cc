@@ -72,6 +72,15 @@ void MirrorSet::halt_as_truncated(Items::iterator at, const std::string& message
   halt(at, proto::MirrorPartitionStatus::TRUNCATED, message);
 }
 
+bool MirrorSet::has_stored_truncation(Items::iterator at) const {
+  const base::Offset end = at->second.partition->bounds().end;
+  return std::ranges::any_of(node_.loss_reports->of(at->first.topic_id, at->first.partition),
+                             [&](const meta::Loss& loss) {
+                               return loss.kind == meta::LossKind::kNotMirrored &&
+                                      loss.start == end && loss.end == meta::Loss::kUnknownEnd;
+                             });
+}
+
 // Once the source starts at the mirror's end or later, it no longer shows that the logs diverge.
 // Returns true, and halts, if that was seen before: the mirror then has the only copy of records.
 bool MirrorSet::keeps_lost_records(Items::iterator at) {
@@ -81,12 +90,8 @@ bool MirrorSet::keeps_lost_records(Items::iterator at) {
   if (item.is_in(meta::MirrorState::kResyncing) || bounds.start == bounds.end) {
     return false;
   }
-  const bool is_recorded = std::ranges::any_of(
-      node_.loss_reports->of(at->first.topic_id, at->first.partition), [&](const meta::Loss& loss) {
-        return loss.kind == meta::LossKind::kNotMirrored && loss.start == bounds.end &&
-               loss.end == meta::Loss::kUnknownEnd;
-      });
-  if (!is_recorded && item.problem != Status::TRUNCATED && item.problem != Status::RECREATED)
+  if (!has_stored_truncation(at) && item.problem != Status::TRUNCATED &&
+      item.problem != Status::RECREATED)
     return false;
   halt_as_truncated(
       at,

@@ -191,6 +191,11 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
   // An empty log may begin with a batch that the source has partly deleted.
   if (bounds.start == bounds.end)
     item.source_start.confirm(item.partition->mirror.state().fetch_offset);
+  start_feed(at, address);
+}
+
+void MirrorSet::start_feed(Items::iterator at, const io::Address& address) {
+  Item& item = at->second;
   enter(at, Phase::kFetching);
   auto take =
       scope_.guard(std::bind_front(&MirrorSet::on_feed_stopped, this, at->first, item.turn));
@@ -208,7 +213,7 @@ void MirrorSet::start_fetching(Items::iterator at, const io::Address& address) {
           item.partition->config()->compacts &&
           (item.is_in(meta::MirrorState::kResyncing) ||
            (item.checked_tail == nullptr && !MUTANT("link-trusts-compacted-epochs"))),
-      .comparison = comparison_for(item),
+      .comparison = comparison_for(at),
       .start_max = item.source_start.confirmed(),
       .checked_tail = item.checked_tail,
       .gap = std::exchange(item.gap, std::nullopt),

@@ -136,8 +136,8 @@ io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked a
   const ListedTopic::Partition own{node_.broker_id.value(), at->second.leader_epoch.value()};
   const ListedTopic::Partition leader = read.is_source ? asked.question.leader : own;
   client::FetchCall call{.request = {.max_bytes = read.bytes_max}};
-  if (read.is_read_committed) call.request.isolation_level = 1;
-  if (read.is_read_committed || read.waits) {
+  if (read.is_read_committed) {
+    call.request.isolation_level = 1;
     call.request.min_bytes = 1;
     call.request.max_wait_ms =
         static_cast<std::int32_t>(kMirrorPauseMax / std::chrono::milliseconds(1));
@@ -150,7 +150,8 @@ io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked a
   client::Client& side = read.is_source ? parts_.clients->source() : parts_.clients->local();
   auto reply = co_await side.try_call<wire::FetchResponse>(
       client::Target::broker_id(leader.leader), std::move(call.request),
-      home().now() + kSourceFetchTimeout, call.versions, client::Lane::kFetch);
+      std::min(read.deadline, home().now() + kSourceFetchTimeout), call.versions,
+      client::Lane::kFetch);
   if (!reply) co_return std::unexpected(reply.error());
   const auto kept = std::make_shared<client::Reply<wire::FetchResponse>>(std::move(*reply));
   const client::FetchAnswer* answer = client::answers_in(kept->body).find(topic, id, index);
