@@ -69,10 +69,17 @@ bool LossReports::record_as_leader(meta::Loss loss) {
 
 void LossReports::close_gaps(const base::Uuid& topic_id, std::int32_t partition,
                              const std::function<bool(const meta::Loss&)>& is_closed) {
-  const auto goes = [&](const meta::Loss& loss) {
+  withdraw_if([&](const meta::Loss& loss) {
     return loss.topic_id == topic_id && loss.partition == partition &&
            loss.kind == meta::LossKind::kGap && is_closed(loss);
-  };
+  });
+}
+
+void LossReports::withdraw(const meta::Loss& loss) {
+  withdraw_if([&](const meta::Loss& known) { return loss.covers(known); });
+}
+
+void LossReports::withdraw_if(const std::function<bool(const meta::Loss&)>& goes) {
   const meta::ImagePtr image = services_.image();
   const base::Lock lock(mutex_);
   std::erase_if(waiting_, goes);

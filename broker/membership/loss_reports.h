@@ -44,6 +44,8 @@ class LossReports {
   // Withdraws the partition's gaps that `is_closed` selects, even if they are acknowledged.
   void close_gaps(const base::Uuid& topic_id, std::int32_t partition,
                   const std::function<bool(const meta::Loss&)>& is_closed);
+  // Withdraws a loss of the kind kUnverified.
+  void withdraw(const meta::Loss& loss);
   // Returns the partition's losses, including those for which record() returns true at once.
   std::vector<meta::Loss> of(const base::Uuid& topic_id, std::int32_t partition) const;
   // Returns the losses that the metadata does not have yet.
@@ -53,6 +55,7 @@ class LossReports {
   void stop() { scope_.cancel(); }
 
  private:
+  void withdraw_if(const std::function<bool(const meta::Loss&)>& goes);
   void send_soon() MOLDAU_REQUIRES(mutex_);
   io::Task<void> send();
 

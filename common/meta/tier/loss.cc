@@ -31,6 +31,8 @@ std::string_view name_of(LossKind kind) {
       return "unclean";
     case LossKind::kNotMirrored:
       return "not-mirrored";
+    case LossKind::kUnverified:
+      return "unverified";
   }
   return "other";
 }
@@ -49,6 +51,11 @@ bool Loss::covers(const Loss& other) const {
 bool Loss::continues_with(const Loss& other) const {
   return kind != LossKind::kGap && !is_acknowledged && start <= other.start && other.start <= end &&
          end < other.end && has_cause_of(other);
+}
+
+bool Loss::stops_mirror() const {
+  return kind == LossKind::kNotMirrored && end == kUnknownEnd &&
+         !message.ends_with(kResyncedSentence);
 }
 
 std::string Loss::subject() const {

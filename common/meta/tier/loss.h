@@ -25,6 +25,8 @@ namespace meta {
 inline constexpr std::size_t kLossesMax = 4000;
 // Longer messages and names are cut.
 inline constexpr std::size_t kLossTextBytesMax = 600;
+// The controller appends this to the message of a loss that a resync has resolved.
+inline constexpr std::string_view kResyncedSentence = " A resync has dropped them since.";
 
 // The numbers are stored in the metadata log.
 enum class LossKind : std::uint8_t {
@@ -38,6 +40,7 @@ enum class LossKind : std::uint8_t {
   kUnclean = 7,      // A replica that may have lacked them has become the leader.
   kHanging = 8,      // A transaction has outlasted every timeout, and consumers wait at it.
   kNotMirrored = 9,  // A link's source has deleted them before they were copied.
+  kUnverified = 10,  // A mirror has continued there before it could compare its last batch.
 };
 // Returns the fixed word that programs see, such as "gap".
 std::string_view name_of(LossKind kind);
@@ -66,6 +69,8 @@ struct Loss {
   // Returns whether `other` only adds later offsets. A gap never grows, because whoever gives it up
   // has seen its offsets.
   bool continues_with(const Loss& other) const;
+  // Returns whether a mirror has stopped at `start` as truncated, and was not resynced since.
+  bool stops_mirror() const;
   // Returns words such as "events-0, offsets 100 to 199".
   std::string subject() const;
 };

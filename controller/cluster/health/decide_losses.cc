@@ -29,7 +29,8 @@ class LossChanges {
 
   void close_gap(std::int64_t id) {
     const auto gap = std::ranges::find(all_, id, &Loss::id);
-    if (gap != all_.end() && gap->kind == LossKind::kGap) remove(gap);
+    if (gap != all_.end() && (gap->kind == LossKind::kGap || gap->kind == LossKind::kUnverified))
+      remove(gap);
   }
 
   void add(Loss loss) {

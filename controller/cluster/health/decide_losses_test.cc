@@ -93,6 +93,14 @@ TEST_F(Losses, AGapIsGivenUpOnlyOnce) {
   EXPECT_EQ(open_count(), 2);
 }
 
+TEST_F(Losses, ABrokerWithdrawsWhatItHasVerified) {
+  report(LossKind::kUnverified, 10, 20);
+  report(LossKind::kNotMirrored, 10, 20, 1, 1);
+  report(LossKind::kNotMirrored, 10, 20, 1, 2);
+  EXPECT_EQ(open_count(), 1);
+  EXPECT_NE(image->losses().find(2), nullptr);
+}
+
 // Goal: the metadata stays bounded, and forgets only what was acknowledged.
 TEST_F(Losses, OnlyAcknowledgedLossesMakeRoom) {
   report(LossKind::kCut, 0, 10, meta::kLossesMax + 1);
