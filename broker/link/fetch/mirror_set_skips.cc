@@ -74,11 +74,9 @@ void MirrorSet::halt_as_truncated(Items::iterator at, const std::string& message
 
 bool MirrorSet::has_stored_truncation(Items::iterator at) const {
   const base::Offset end = at->second.partition->bounds().end;
-  return std::ranges::any_of(node_.loss_reports->of(at->first.topic_id, at->first.partition),
-                             [&](const meta::Loss& loss) {
-                               return loss.kind == meta::LossKind::kNotMirrored &&
-                                      loss.start == end && loss.end == meta::Loss::kUnknownEnd;
-                             });
+  return std::ranges::any_of(
+      node_.loss_reports->of(at->first.topic_id, at->first.partition),
+      [&](const meta::Loss& loss) { return loss.stops_mirror() && loss.start == end; });
 }
 
 // Once the source starts at the mirror's end or later, it no longer shows that the logs diverge.

@@ -6,6 +6,7 @@
 
 #include "common/base/level.h"
 #include "common/base/mutant.h"
+#include "common/meta/tier/loss.h"
 #include "controller/cluster/brokers/producer_id_allocator.h"
 #include "controller/cluster/links/limits.h"
 #include "controller/cluster/links/link_rules.h"
@@ -216,8 +217,23 @@ void MirrorStates::return_to_mirroring(const meta::Topic& topic,
   meta::Mirror mirror = *topic.mirror;
   mirror.state = MirrorState::kMirroring;
   records_.push_back(mirror_record(topic, mirror));
+  if (topic.mirror->state == MirrorState::kResyncing) resolve_truncations(topic);
   if (!failure) return;
   reports_.change_topic(topic.id).failure = {topic.mirror->state, now_, std::move(*failure)};
+}
+
+// Otherwise a log that ends at the same offset again would count as truncated.
+void MirrorStates::resolve_truncations(const meta::Topic& topic) {
+  const MirrorReports& known = reports_.of_topic(topic.id);
+  for (const auto& [id, loss] : image_.losses()) {
+    const auto index = static_cast<std::size_t>(loss->partition);
+    if (loss->topic_id != topic.id || !loss->stops_mirror() || index >= topic.partitions.size() ||
+        !has_finished(known.current(topic, index), topic))
+      continue;
+    meta::Loss resolved = *loss;
+    resolved.message += meta::kResyncedSentence;
+    *records_.emplace_back().mutable_loss() = meta::record_of(resolved);
+  }
 }
 
 std::vector<proto::Record> MirrorStates::take_records() {

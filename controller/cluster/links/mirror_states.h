@@ -46,6 +46,7 @@ class MirrorStates {
   void advance_resync(const meta::Topic& topic);
   // Returns whether it has raised any.
   bool raise_epochs(const meta::Topic& topic);
+  void resolve_truncations(const meta::Topic& topic);
   void return_to_mirroring(const meta::Topic& topic, std::optional<std::string> failure);
   MirrorReports::Attempt attempt_of(const meta::Topic& topic);
   std::int32_t largest_known_epoch(const meta::Topic& topic) const;
