@@ -51,6 +51,9 @@ std::optional<std::string> why_promotion_waits(const proto::MirrorPartitionStatu
   if (status.quiet_ms() < kPromotionQuietMs) {
     return "The link is checking that no producer writes to " + partition() + " at the source.";
   }
+  if (status.awaits_comparison()) {
+    return "The link is comparing the last batch of " + partition() + " with the source's.";
+  }
   return std::nullopt;
 }
 
@@ -98,7 +101,7 @@ class MirrorSteps {
 
   const MirrorsRequest& request_;
   const meta::Link& link_;
-  const LinkReports& reports_;
+  LinkReports& reports_;
   const base::Instant now_;
   MirrorStates states_;
   std::optional<std::string> why_all_wait_;
@@ -171,6 +174,7 @@ MirrorOutcome MirrorSteps::promote(const meta::Topic& topic) {
   if (const std::string* why = awaited_failure(topic, meta::MirrorState::kPromoting)) {
     return mirror_refused(*why);
   }
+  reports_.change_topic(topic.id).promotion_asked_at = now_;
   std::optional<std::string> why_waiting;
   for (std::size_t index = 0; index < topic.partitions.size(); ++index) {
     const PartitionReport* report = recent(topic, index);
@@ -303,7 +307,12 @@ Decision<proto::ReportLinksReply> report_links(const proto::ReportLinksRequest& 
     return out;
   }
   MirrorStates states(image, reports, now);
-  for (const meta::Topic* topic : reports.take(request, image, now)) states.advance(*topic);
+  for (const meta::Topic* topic : reports.take(request, image, now)) {
+    states.advance(*topic);
+    const auto asked_at = reports.of_topic(topic->id).promotion_asked_at;
+    if (asked_at && now - *asked_at <= kReportIsRecentFor)
+      out.reply.add_topics_to_promote(topic->name);
+  }
   out.records = states.take_records();
   return out;
 }

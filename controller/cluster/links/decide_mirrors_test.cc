@@ -96,6 +96,21 @@ TEST_F(DecideMirrors, PromotesOnlyWhatHasCaughtUp) {
   EXPECT_EQ(mirror().state, State::kMirroring);
 }
 
+// Goal: idle partitions are compared before writes pause, and only while a promotion is asked for.
+TEST_F(DecideMirrors, AsksForComparisonsBeforeAPromotion) {
+  const auto asked_count = [&] {
+    const auto request = report_of(partition().leader.value());
+    return take(report_links(request, *image, reports, now)).topics_to_promote_size();
+  };
+  EXPECT_EQ(asked_count(), 0);
+  report_second([](Status& status) { status.set_awaits_comparison(true); });
+  EXPECT_EQ(ask(Action::PROMOTE), Outcome::WAITING);
+  EXPECT_EQ(mirror().state, State::kMirroring);
+  EXPECT_EQ(asked_count(), 1);
+  wait(kReportIsRecentFor + seconds(1));
+  EXPECT_EQ(asked_count(), 0);
+}
+
 // Goal: only a caller who asks for it passes open transactions and the offsets that they hold back.
 TEST_F(DecideMirrors, WaitsForOpenTransactions) {
   mirrors.set_validate_only(true);

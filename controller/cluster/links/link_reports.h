@@ -42,6 +42,7 @@ struct MirrorReports {
   std::map<std::int32_t, PartitionReport> partitions;
   std::optional<Attempt> attempt;
   std::optional<Failure> failure;
+  std::optional<base::Instant> promotion_asked_at;
 
   // Returns null unless the partition's leader has reported in its present leader epoch.
   const PartitionReport* current(const meta::Topic& topic, std::size_t index) const;
