@@ -221,8 +221,12 @@ void Links::report() {
   has_news_ = false;
   reported_at_ = home().now();
   node_.controller->call(proto::methods::kReportLinks, request, kLinkReportTimeout, home(),
-                         scope_.guard([this](const auto& /*reply*/) {
+                         scope_.guard([this](const auto& reply) {
                            is_reporting_ = false;
+                           for (const auto& [name, running] : running_) {
+                             if (reply && running->mirrors != nullptr)
+                               running->mirrors->on_reported(*reply);
+                           }
                            if (has_news_) return report_soon();
                            home().timers().set(report_timer_, reported_at_ + kLinkReportInterval);
                          }));

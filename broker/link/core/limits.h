@@ -29,7 +29,9 @@ inline constexpr std::chrono::milliseconds kMirrorPauseMin{25};
 inline constexpr std::chrono::milliseconds kMirrorPauseMax{1000};
 inline constexpr std::chrono::seconds kMirrorProblemPause{5};
 inline constexpr std::uint32_t kMirrorFailuresUntilProblem = 5;
-// A mirror tries this long to compare its last batch, and then relies on the leader epochs.
+// A mirror tries so often, and this long each, to compare its last batch. It then goes on, and
+// stores that it has to compare it later.
+inline constexpr int kComparisonAttempts = 3;
 inline constexpr std::chrono::seconds kComparisonTimeout{3};
 inline constexpr std::chrono::milliseconds kComparisonPause{100};
 // Stale metadata and a restored source look alike at first. They are told apart after this time.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/link/core/compared_records.h"
 #include "broker/link/core/limits.h"
 #include "common/base/mutant.h"
 #include "common/record/batch_view.h"
@@ -101,21 +102,32 @@ base::BytesView batches_below(base::BytesView records, base::Offset end) {
   return records;
 }
 
-std::optional<bool> BatchIdentity::differs_from(const BatchIdentity& other) const {
-  if (header != other.header) return true;
-  return checksum && other.checksum ? std::optional(checksum != other.checksum) : std::nullopt;
-}
-
-std::optional<BatchIdentity> identify_batch(base::BytesView records, base::Offset offset) {
-  const auto batch = record::BatchView::parse(records);
-  if (!batch || offset < batch->base_offset() || offset > batch->last_offset() ||
-      batch->count() == 0 || !batch->crc_ok())
-    return std::nullopt;
-  BatchIdentity identity{.header = {batch->base_offset().value(), batch->last_offset().value(),
-                                    batch->producer_id().value(), batch->base_sequence()}};
-  if (batch->count() > batch->last_offset_delta() && !batch->has_delete_horizon())
-    identity.checksum = batch->crc();
-  return identity;
+std::optional<bool> batches_differ(base::BytesView ours, base::BytesView theirs,
+                                   base::Offset offset) {
+  const auto is_comparable = [offset](const record::BatchView& batch) {
+    return batch.base_offset() <= offset && offset <= batch.last_offset() && batch.count() > 0 &&
+           batch.crc_ok();
+  };
+  const auto own = record::BatchView::parse(ours);
+  const auto other = record::BatchView::parse(theirs);
+  if (!own || !other || !is_comparable(*own) || !is_comparable(*other)) return std::nullopt;
+  if (own->base_offset() != other->base_offset() || own->last_offset() != other->last_offset() ||
+      own->producer_id() != other->producer_id() || own->base_sequence() != other->base_sequence())
+    return true;
+  if (own->crc() == other->crc()) return false;
+  const auto is_as_written = [](const record::BatchView& batch) {
+    return batch.count() > batch.last_offset_delta() && !batch.has_delete_horizon();
+  };
+  if (is_as_written(*own) && is_as_written(*other)) return true;
+  std::int64_t unused_budget = 0;
+  ComparedRecords here(*own, unused_budget);
+  ComparedRecords there(*other, unused_budget);
+  std::optional<bool> differ;
+  for (; here.has_record() && differ != true; here.step()) {
+    while (there.offset() < here.offset()) there.step();
+    if (there.offset() == here.offset()) differ = !here.has_same_record(there);
+  }
+  return differ;
 }
 
 }  // namespace broker

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -95,16 +94,9 @@ BatchSurvey survey_batches(base::BytesView records, base::Offset from);
 // Cuts the records off before the first batch whose base offset is not below `end`.
 base::BytesView batches_below(base::BytesView records, base::Offset end);
 
-// What tells a batch from another one at its offsets.
-struct BatchIdentity {
-  // Compaction keeps the first and the last offset, the producer's ID and the sequence.
-  std::array<std::int64_t, 4> header{};
-  std::optional<std::uint32_t> checksum;  // A batch that compaction has changed has none.
-
-  // Returns nothing if that cannot be told.
-  std::optional<bool> differs_from(const BatchIdentity& other) const;
-};
-// Returns nothing unless the first batch is intact, has a record, and contains `offset`.
-std::optional<BatchIdentity> identify_batch(base::BytesView records, base::Offset offset);
+// Compares the first batch of each, of which compaction may have removed records. Returns nothing
+// unless both are intact and contain `offset`, or if nothing is left that could tell them apart.
+std::optional<bool> batches_differ(base::BytesView ours, base::BytesView theirs,
+                                   base::Offset offset);
 
 }  // namespace broker

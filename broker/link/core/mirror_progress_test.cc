@@ -149,24 +149,25 @@ TEST(MirrorSurvey, FindsMissingOffsetsAndTheLargestEpoch) {
   EXPECT_EQ(survey_batches(both, base::Offset(10)).largest_epoch, base::LeaderEpoch(3));
 }
 
-TEST(BatchIdentity, TellsIntactBatchesApart) {
-  const auto batch = [](base::WallMs time) {
+TEST(BatchesDiffer, ComparesWhatCompactionHasLeft) {
+  const auto batch = [](base::WallMs time, std::initializer_list<int> kept, int last = 1) {
     record::BatchBuilder builder({.base_offset = base::Offset(5)});
-    builder.add(time, std::nullopt, std::nullopt);
+    for (const int delta : kept) builder.add_at(delta, time + delta, std::nullopt, std::nullopt);
+    builder.set_last_offset_delta(last);
     return builder.build();
   };
-  base::Bytes ours = batch(1);
-  const BatchIdentity own = identify_batch(ours, base::Offset(5)).value();
-  BatchIdentity other = identify_batch(batch(2), base::Offset(5)).value();
-  EXPECT_EQ(own.differs_from(own), false);
-  EXPECT_EQ(own.differs_from(other), true);
-  other.checksum.reset();
-  EXPECT_EQ(own.differs_from(other), std::nullopt);
-  ++other.header[1];
-  EXPECT_EQ(own.differs_from(other), true);
-  for (const int offset : {4, 6}) EXPECT_FALSE(identify_batch(ours, base::Offset(offset)));
+  const base::Offset at(6);
+  base::Bytes ours = batch(1, {0, 1});
+  EXPECT_EQ(batches_differ(ours, ours, at), false);
+  EXPECT_EQ(batches_differ(ours, batch(2, {0, 1}), at), true);
+  EXPECT_EQ(batches_differ(ours, batch(1, {0, 1}, 2), at), true);
+  EXPECT_EQ(batches_differ(ours, batch(1, {1}), at), false);
+  EXPECT_EQ(batches_differ(batch(2, {1}), ours, at), true);
+  EXPECT_EQ(batches_differ(batch(1, {0}), batch(2, {1}), at), std::nullopt);
+  for (const int offset : {4, 7})
+    EXPECT_EQ(batches_differ(ours, ours, base::Offset(offset)), std::nullopt);
   ours.back() ^= std::byte{1};
-  EXPECT_FALSE(identify_batch(ours, base::Offset(5)));
+  EXPECT_EQ(batches_differ(ours, batch(2, {0, 1}), at), std::nullopt);
 }
 
 }  // namespace

@@ -163,6 +163,7 @@ void MirrorSet::step() {
   if (!drops_.empty() && !is_lowering_) scope_.spawn(lower_and_cut());
   if (!skips_.empty() && !is_finding_readers_) scope_.spawn(skip_gaps());
   if (!is_confirming_starts_) scope_.spawn(confirm_starts());
+  if (are_ends_due && !is_comparing_unverified_) scope_.spawn(compare_unverified());
   ask_for_offsets(are_ends_due);
 }
 
@@ -180,12 +181,15 @@ void MirrorSet::tend(Items::iterator at) {
   item.feed->refuse_compacted(refuses_compacted);
   if (!refuses_compacted) item.check_count = 0;
   if (!item.feed->has_agreed()) return;
-  if (item.is_in(meta::MirrorState::kPromoting) && item.feed->awaits_comparison())
+  if (item.feed->awaits_comparison() &&
+      (item.is_in(meta::MirrorState::kPromoting) || topics_to_promote_.contains(item.topic->name)))
     return scope_.spawn(compare_batch(at, item.partition->bounds().end));
   on_agreed(item);
   follow_start(item);
   if ((item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item)) ||
       (item.is_in(meta::MirrorState::kPromoting) && has_finished_promotion(item))) {
+    if (item.is_in(meta::MirrorState::kResyncing) && item.emptied_attempt == item.mirror().attempt)
+      withdraw_unverified(at->first);
     item.finished_attempt = item.mirror().attempt;
     has_news_ = true;
   }
@@ -245,6 +249,11 @@ void MirrorSet::describe(proto::ReportLinksRequest::Link& report) {
   }
 }
 
+void MirrorSet::on_reported(const proto::ReportLinksReply& reply) {
+  topics_to_promote_ = {reply.topics_to_promote().begin(), reply.topics_to_promote().end()};
+  if (!topics_to_promote_.empty()) step_soon();
+}
+
 void MirrorSet::describe(Item& item, proto::MirrorPartitionStatus& status) {
   using Status = proto::MirrorPartitionStatus;
   const base::Instant now = home().now();
@@ -265,6 +274,7 @@ void MirrorSet::describe(Item& item, proto::MirrorPartitionStatus& status) {
   status.set_problem(item.problem);
   status.set_message(item.message);
   status.set_skipped_offsets(item.skipped_count);
+  status.set_awaits_comparison(item.feed == nullptr || item.feed->awaits_comparison());
   if (const auto gap = next_gap_of(*item.partition);
       gap && (item.problem == Status::NONE || item.problem == Status::UNAVAILABLE)) {
     status.set_problem(Status::GAP);

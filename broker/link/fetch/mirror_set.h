@@ -52,6 +52,7 @@ class MirrorSet {
   // all.
   void on_image(const meta::Image& image, const meta::Delta* delta);
   void describe(proto::ReportLinksRequest::Link& report);
+  void on_reported(const proto::ReportLinksReply& reply);
   // Ends its tasks and loops, and shuts the clients down. Afterwards it may only be destroyed.
   void stop();
 
@@ -98,6 +99,7 @@ class MirrorSet {
     // The batch before this offset was compared with the source's after the last interruption.
     std::optional<base::Offset> compared_end;
     bool is_epoch_reused = false;  // The source writes other records in an epoch of the mirror's.
+    int failed_comparisons_in_a_row = 0;
     std::int64_t skipped_count = 0;
     // These two are about the skips since the logs last agreed.
     int skips_in_a_row = 0;
@@ -201,7 +203,6 @@ class MirrorSet {
     base::Offset from;
     std::int32_t bytes_max = 1;
     bool is_read_committed = false;
-    base::Instant deadline = base::Instant::max();
 
     std::string subject() const;
   };
@@ -218,11 +219,13 @@ class MirrorSet {
   // These are in mirror_set_comparisons.cc.
   MirrorFeed::Comparison comparison_for(Items::iterator at);
   io::Task<void> compare_batch(Items::iterator at, base::Offset end);
-  // It has no value if the batch is gone.
-  using Identity = client::Try<std::optional<BatchIdentity>>;
-  io::Task<Identity> read_own_identity(Asked asked, std::shared_ptr<Partition> partition,
-                                       CheckRead read);
-  io::Task<Identity> fetch_identity(Asked asked, CheckRead read);
+  bool may_continue_unverified(Items::iterator at, base::Offset end);
+  io::Task<void> compare_unverified();
+  void withdraw_unverified(const FollowKey& key);
+  // It has no value if a batch is gone. A batch that cannot be read gives a storage error.
+  using Difference = client::Try<std::optional<bool>>;
+  io::Task<Difference> differs_before(Asked asked, base::Offset end);
+  io::Task<client::Try<CheckAnswer>> fetch_batch(Asked asked, base::Offset offset, bool compacts);
   void on_reused_epoch(Items::iterator at);
 
   Node& node_;
@@ -240,11 +243,13 @@ class MirrorSet {
   std::map<std::int32_t, base::Instant> confirmed_at_;
   std::set<std::int32_t> asked_replicas_;
   std::set<FollowKey> checking_;
+  std::set<std::string> topics_to_promote_;
   std::map<FollowKey, Drop> drops_;
   bool is_lowering_ = false;
   std::map<FollowKey, Skip> skips_;
   bool is_finding_readers_ = false;
   bool is_confirming_starts_ = false;
+  bool is_comparing_unverified_ = false;
   bool has_news_ = false;
   base::Timer step_timer_{[this] { step(); }};
   io::TaskScope scope_;

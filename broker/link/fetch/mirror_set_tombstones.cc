@@ -136,11 +136,12 @@ io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked a
   const ListedTopic::Partition own{node_.broker_id.value(), at->second.leader_epoch.value()};
   const ListedTopic::Partition leader = read.is_source ? asked.question.leader : own;
   client::FetchCall call{.request = {.max_bytes = read.bytes_max}};
+  // Without min_bytes, this only limits a remote read in Kafka before 3.8 (KIP-1018).
+  call.request.max_wait_ms =
+      static_cast<std::int32_t>(kMirrorPauseMax / std::chrono::milliseconds(1));
   if (read.is_read_committed) {
     call.request.isolation_level = 1;
     call.request.min_bytes = 1;
-    call.request.max_wait_ms =
-        static_cast<std::int32_t>(kMirrorPauseMax / std::chrono::milliseconds(1));
   }
   call.add(topic, id,
            {.partition = index,
@@ -150,8 +151,7 @@ io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked a
   client::Client& side = read.is_source ? parts_.clients->source() : parts_.clients->local();
   auto reply = co_await side.try_call<wire::FetchResponse>(
       client::Target::broker_id(leader.leader), std::move(call.request),
-      std::min(read.deadline, home().now() + kSourceFetchTimeout), call.versions,
-      client::Lane::kFetch);
+      home().now() + kSourceFetchTimeout, call.versions, client::Lane::kFetch);
   if (!reply) co_return std::unexpected(reply.error());
   const auto kept = std::make_shared<client::Reply<wire::FetchResponse>>(std::move(*reply));
   const client::FetchAnswer* answer = client::answers_in(kept->body).find(topic, id, index);

@@ -212,6 +212,7 @@ constexpr Defect kDefects[] = {
     {"tier-backup-ignores-resyncs", 13, sim::run_tiered_failback},
     {"tier-reports-resyncs-as-losses", 3, sim::run_tiered_failback},
     {"link-trusts-reused-epochs", 2, sim::run_tiered_failback},
+    {"link-forgets-failed-comparisons", 210, sim::run_tiered_failback},
     {"link-passes-gap-without-markers", 12, sim::run_tiered_gaps},
     {"txn-continues-after-lost-abort", 24, sim::run_tiered_unclean},
     {"txn-aborts-before-its-report", 7, sim::run_tiered_unclean},

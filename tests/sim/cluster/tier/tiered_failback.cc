@@ -63,7 +63,10 @@ class TieredFailback : private TieredCluster {
     settle(topic_);
     if (!await_remote(topic_)) return;
     // This waits for a loss, which only a finalized cluster stores.
-    if (is_finalized && world.seed() % 4 == 2) restore_the_sources_disks();
+    if (is_finalized && world.seed() % 4 == 2) {
+      restore_the_sources_disks();
+      resync_from_restored_source();
+    }
     const std::int64_t start = random.chance(1, 3) ? miss_deleted_records() : 0;
     fail_over(*this);
     write(topic_);
@@ -140,15 +143,27 @@ class TieredFailback : private TieredCluster {
     standby_.start_all();
     standby_.write(topic_);
     standby_.settle(topic_);
+  }
 
-    start_all();
-    const auto is_reported = [this] {
-      for (const auto& [id, loss] : watch.image().losses()) {
-        if (loss->kind == meta::LossKind::kNotMirrored) return true;
-      }
-      return false;
+  // In some seeds, the mirror cannot read its last batch at first, and so copies further records.
+  void resync_from_restored_source() {
+    const bool has_outage = world.seed() % 32 >= 16;
+    bucket.choose_fault = [has_outage](const SimBucket::Request& request) {
+      const bool is_refused = has_outage && request.operation == SimBucket::Operation::kGet &&
+                              request.key.ends_with(".log");
+      return is_refused ? SimBucket::Fault::kRefused : SimBucket::Fault::kNone;
     };
-    if (!await("the report of the lost records", is_reported)) return;
+    start_all();
+    if (has_outage) world.run_for(std::chrono::seconds(40));
+    if (has_outage && random.chance(1, 2)) {
+      stop_all(any_broker(), true);
+      start_all();
+      world.run_for(std::chrono::seconds(1));
+    }
+    bucket.choose_fault = nullptr;
+    if (!await("the report of the lost records",
+               [this] { return has_loss(meta::LossKind::kNotMirrored); }))
+      return;
     stop(any_broker(), true);
     proto::AlterMirrorsRequest request;
     request.set_link("link");
@@ -162,6 +177,15 @@ class TieredFailback : private TieredCluster {
     start_all();
     settle(topic_);
     await_remote(topic_);
+    await("the withdrawal of the unverified loss",
+          [this] { return !has_loss(meta::LossKind::kUnverified); });
+  }
+
+  bool has_loss(meta::LossKind kind) {
+    for (const auto& [id, loss] : watch.image().losses()) {
+      if (loss->kind == kind) return true;
+    }
+    return false;
   }
 
   // The source deletes records while the tiered mirror is down. Returns the source's new start.
