@@ -11,8 +11,10 @@
 #include "cli/command/missing_permission.h"
 #include "cli/text/aliases.h"
 #include "common/base/level.h"
+#include "common/meta/tier/loss.h"
 #include "common/wire/msg/metadata_request.h"
 #include "proto/link_methods.h"
+#include "proto/loss_methods.h"
 
 namespace cli {
 namespace {
@@ -151,6 +153,24 @@ void LinkCalls::await_epochs(const std::map<std::string, std::int32_t>& epochs) 
       pause_for(std::chrono::milliseconds(20));
     }
   }
+}
+
+void LinkCalls::warn_of_unverified(const admin::LinkDescription& link) {
+  if (has_warned_of_unverified_ || cluster_levels(context_.cluster()).finalized < base::kLossLevel)
+    return;
+  const auto reply = context_.admin().try_call<proto::ListLossesReply>(
+      proto::methods::kListLosses, proto::ListLossesRequest(), "losses", std::chrono::seconds(2));
+  if (!reply) return;
+  has_warned_of_unverified_ = std::ranges::any_of(reply->losses(), [&](const auto& record) {
+    const meta::Loss loss = meta::loss_of(record);
+    return loss.kind == meta::LossKind::kUnverified && !loss.is_acknowledged &&
+           std::ranges::any_of(link.topics(),
+                               [&](const auto& each) { return each.name() == loss.topic; });
+  });
+  if (!has_warned_of_unverified_) return;
+  context_.remark(
+      "warning: some partitions could not be compared with the source, and may have other "
+      "records if its disks were restored; `moldau loss list` names them");
 }
 
 std::string LinkCalls::command(const std::string& verb, const std::string& options) const {

@@ -33,6 +33,9 @@ class LinkCalls {
   // write that a mirror refuses. A broker that hangs delays it for at most a few seconds.
   void await_epochs(const std::map<std::string, std::int32_t>& epochs);
 
+  // Warns once if a topic of the link has an `unverified` loss.
+  void warn_of_unverified(const admin::LinkDescription& link);
+
   // Returns a command for a hint, such as "`moldau link status old -b HOST`".
   std::string command(const std::string& verb, const std::string& options = "") const;
 
@@ -42,6 +45,7 @@ class LinkCalls {
 
   Context& context_;
   std::string name_;
+  bool has_warned_of_unverified_ = false;
 };
 
 struct MirrorFacts {

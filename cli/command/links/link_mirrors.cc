@@ -142,6 +142,7 @@ void MirrorStep::fail_over() {
   if (!topics.empty() && !(context_.json() && (options_.yes || options_.dry_run)))
     print_preface(context_, failover_text(link_, topics, context_.color() && !context_.json()));
   warn_of_skipped();
+  calls_.warn_of_unverified(link_);
   if (const auto warning = failover_warning(link_.link()); warning && !topics.empty())
     context_.remark(*warning);
   if (!topics.empty() && admin::summarize(link_).state == admin::LinkState::kCaughtUp) {
@@ -347,6 +348,7 @@ void MirrorStep::finish(const std::string& verb, std::int64_t transactions, Json
   if (!failure_ && verb != "resync" && !link_.sync().offsets_held_by().empty())
     context_.remark("warning: groups may repeat records. " +
                     escape_control(link_.sync().offsets_held_by()));
+  calls_.warn_of_unverified(link_);
   if (!failure_) return;
   throw Failure(fmt::format("cannot {} link {}: {}", verb, options_.name, *failure_),
                 calls_.command("status") + " shows the details, and the command can be repeated");
