@@ -102,7 +102,9 @@ void MirrorSet::on_divergence(Items::iterator at, EpochEnd source) {
   const auto ours = item.partition->end_of_epoch(source.leader_epoch);
   const base::Offset from = std::min(source.end, ours ? ours->start : bounds.end);
   if (source.leader_epoch.value() == item.source.leader_epoch) return on_reused_epoch(at);
-  if (item.compared_end != from) return scope_.spawn(compare_batch(at, from));
+  // If the mirror lacks the source's epoch, the logs may part earlier, as the next round will show.
+  if (ours && ours->leader_epoch == source.leader_epoch && item.compared_end != from)
+    return scope_.spawn(compare_batch(at, from));
   if (!item.is_in(meta::MirrorState::kResyncing))
     return halt_as_truncated(at, truncation_message(from, bounds.end));
   if (!item.partition->config()->compacts) return drop(at, from, EpochDiverges{source});
