@@ -166,10 +166,21 @@ class LogComparer {
       explain_by(mirror);
     } else if (state_.is_compacted) {
       compare_records(source, mirror);
-    } else {
+    } else if (!differ_only_in_delete_horizon(source, mirror)) {
       report(batch_text(source) + " has other contents: its checksum is " +
              both_text(sides_, source.crc(), mirror.crc()));
     }
+  }
+
+  // Each side has set its own delete horizon if the topic was compacted once.
+  bool differ_only_in_delete_horizon(const BatchView& source_batch, const BatchView& mirror_batch) {
+    if (!source_batch.has_delete_horizon() && !mirror_batch.has_delete_horizon()) return false;
+    ComparedRecords source(source_batch, budget_.decompressed_bytes);
+    ComparedRecords mirror(mirror_batch, budget_.decompressed_bytes);
+    for (; source.has_record() || mirror.has_record(); source.step(), mirror.step()) {
+      if (source.offset() != mirror.offset() || !source.has_same_record(mirror)) return false;
+    }
+    return source.is_readable() && mirror.is_readable();
   }
 
   void compare_records(const MaybeBatch& source_batch, const MaybeBatch& mirror_batch) {
