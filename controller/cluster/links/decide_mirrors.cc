@@ -186,6 +186,7 @@ MirrorOutcome MirrorSteps::promote(const meta::Topic& topic) {
                       ? no_report_of(index)
                       : why_promotion_waits(report->status, request_.abort_transactions());
   }
+  if (!why_waiting) why_waiting = states_.why_unverified(topic);
   if (why_waiting) return mirror_waits(std::move(*why_waiting));
   if (why_all_wait_) return mirror_waits(*why_all_wait_);
   if (const auto why = why_topic_waits_.find(topic.name); why != why_topic_waits_.end()) {

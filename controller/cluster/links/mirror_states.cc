@@ -81,6 +81,19 @@ bool MirrorStates::has_epochs_left(const meta::Topic& topic) const {
   return largest_known_epoch(topic) <= kRaisedEpochMax - meta::kPromotionEpochMargin;
 }
 
+std::optional<std::string> MirrorStates::why_unverified(const meta::Topic& topic) const {
+  for (const auto& [id, loss] : image_.losses()) {
+    if (loss->topic_id != topic.id || loss->kind != meta::LossKind::kUnverified ||
+        loss->is_acknowledged)
+      continue;
+    return "A batch of partition " + std::to_string(loss->partition) +
+           " could not be compared with the source's yet. Check the buckets. If the source's disks "
+           "were not restored, you can run `moldau loss acknowledge " +
+           std::to_string(id) + "`.";
+  }
+  return std::nullopt;
+}
+
 void MirrorStates::begin(const meta::Topic& topic, MirrorState state) {
   meta::Mirror mirror = *topic.mirror;
   mirror.state = state;
@@ -150,7 +163,7 @@ bool MirrorStates::advance_promotion(const meta::Topic& topic) {
   const MirrorReports::Attempt attempt = attempt_of(topic);
   const MirrorReports& known = reports_.of_topic(topic.id);
   const meta::Link* link = image_.link(topic.mirror->link);
-  std::optional<std::string> obstacle;
+  std::optional<std::string> obstacle = why_unverified(topic);
   if (link == nullptr || link->paused) obstacle = "The link was paused.";
   if (!has_epochs_left(topic)) obstacle = kNoEpochsLeft;
   std::optional<std::size_t> unfinished;

@@ -24,6 +24,8 @@ class MirrorStates {
   MirrorStates(const meta::Image& image, LinkReports& reports, base::Instant now)
       : image_(image), reports_(reports), now_(now) {}
 
+  // Names an `unverified` loss of the topic that nobody has acknowledged.
+  std::optional<std::string> why_unverified(const meta::Topic& topic) const;
   // Returns whether the leader epochs leave room for a promotion. The next three need that.
   bool has_epochs_left(const meta::Topic& topic) const;
   void begin_promotion(const meta::Topic& topic);
