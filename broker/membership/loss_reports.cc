@@ -89,6 +89,14 @@ void LossReports::withdraw_if(const std::function<bool(const meta::Loss&)>& goes
   if (!closed_.empty()) send_soon();
 }
 
+void LossReports::note_resync(const base::Uuid& topic_id, std::int32_t partition) {
+  const base::Lock lock(mutex_);
+  for (meta::Loss& loss : waiting_) {
+    if (loss.topic_id == topic_id && loss.partition == partition && loss.stops_mirror())
+      loss.message += meta::kResyncedSentence;
+  }
+}
+
 std::vector<meta::Loss> LossReports::of(const base::Uuid& topic_id, std::int32_t partition) const {
   const meta::ImagePtr image = services_.image();
   std::vector<meta::Loss> all;

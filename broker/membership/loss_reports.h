@@ -46,6 +46,8 @@ class LossReports {
                   const std::function<bool(const meta::Loss&)>& is_closed);
   // Withdraws a loss of the kind kUnverified.
   void withdraw(const meta::Loss& loss);
+  // Marks the unrecorded losses that a resync has resolved. The controller marks the others.
+  void note_resync(const base::Uuid& topic_id, std::int32_t partition);
   // Returns the partition's losses, including those for which record() returns true at once.
   std::vector<meta::Loss> of(const base::Uuid& topic_id, std::int32_t partition) const;
   // Returns the losses that the metadata does not have yet.

@@ -83,6 +83,23 @@ TEST_F(ReportedLosses, AReplacedLeaderDropsItsLoss) {
   EXPECT_FALSE(reports.record_as_leader(loss));
 }
 
+TEST_F(ReportedLosses, AWithdrawalLeavesOtherLosses) {
+  const meta::Loss unverified{.kind = meta::LossKind::kUnverified, .partition = 0};
+  reports.record(loss);
+  reports.record(unverified);
+  reports.withdraw(unverified);
+  ASSERT_EQ(reports.unrecorded().size(), 1U);
+  EXPECT_EQ(reports.unrecorded()[0].kind, loss.kind);
+}
+
+TEST_F(ReportedLosses, AResyncResolvesALossThatOnlyTheBrokerHas) {
+  reports.record({.kind = meta::LossKind::kNotMirrored, .partition = 0});
+  reports.note_resync({}, 1);
+  EXPECT_TRUE(reports.of({}, 0).at(0).stops_mirror());
+  reports.note_resync({}, 0);
+  EXPECT_FALSE(reports.of({}, 0).at(0).stops_mirror());
+}
+
 // Goal: an upgrade that is not finalized blocks nothing, and its losses are recorded afterwards.
 TEST_F(ReportedLosses, TheBrokerKeepsALossUntilTheUpgradeIsFinalized) {
   EXPECT_TRUE(reports.record(loss));

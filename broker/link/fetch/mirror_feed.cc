@@ -119,8 +119,8 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       (is_premature && std::exchange(premature_at_, answer.fetch_offset) == answer.fetch_offset)) {
     return stop_for({.kind = Kind::kImpossible});
   }
-  if (options_.comparison == Comparison::kBeforeAgreeing ||
-      (options_.comparison == Comparison::kBeforeAppending && !own.records.empty()))
+  if (awaits_comparison() &&
+      (options_.comparison == Comparison::kBeforeAgreeing || !own.records.empty()))
     return stop_for({.kind = Kind::kUncompared});
   const auto& tail = options_.checked_tail;
   if (survey.was_compacted && refuses_compacted_ && !looks_back_) {

@@ -72,7 +72,10 @@ class MirrorFeed final : public Follower {
   // Any thread may call these.
   // Returns whether the source has answered a fetch, and so confirmed that the two logs agree.
   bool has_agreed() const { return has_agreed_.load(std::memory_order_acquire); }
-  bool awaits_comparison() const { return options_.comparison != Comparison::kNever; }
+  bool awaits_comparison() const {
+    return options_.comparison != Comparison::kNever && !is_compared_.load();
+  }
+  void note_compared() { is_compared_.store(true); }
   base::Offset source_start() const { return base::Offset(source_start_.load()); }
   void refuse_compacted(bool refuses) { refuses_compacted_.store(refuses); }
   // The feed takes no further answer.
@@ -103,6 +106,7 @@ class MirrorFeed final : public Follower {
   const Options options_;
   std::atomic<bool> is_stopped_{false};
   std::atomic<bool> has_agreed_{false};
+  std::atomic<bool> is_compared_{false};
   std::atomic<bool> refuses_compacted_{false};
   std::atomic<std::int64_t> source_start_{-1};
   bool looks_back_ = false;  // It fetches the mirror's last batch again.

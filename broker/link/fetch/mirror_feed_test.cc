@@ -173,7 +173,7 @@ TEST_F(FeedFromSource, LooksForItsLastBatchInACompactedSource) {
   EXPECT_EQ(end(), base::Offset(2));
 }
 
-// Goal: an idle partition needs a comparison only if its source is known to have reused an epoch.
+// Goal: an idle partition agrees before its comparison, unless its source has reused an epoch.
 TEST_F(FeedFromSource, AppendsNothingBeforeAComparison) {
   comparison = MirrorFeed::Comparison::kBeforeAppending;
   assign();
@@ -186,6 +186,10 @@ TEST_F(FeedFromSource, AppendsNothingBeforeAComparison) {
   EXPECT_FALSE(feed->has_agreed());
   EXPECT_EQ(stops, Stops(2, FeedStop::Kind::kUncompared));
   EXPECT_EQ(end(), base::Offset(0));
+  assign();
+  feed->note_compared();
+  answer({}, batch(0, 4));
+  EXPECT_EQ(end(), base::Offset(1));
 }
 
 // Goal: the word of the source's leader alone deletes no record.

@@ -164,6 +164,7 @@ void MirrorSet::step() {
   if (!skips_.empty() && !is_finding_readers_) scope_.spawn(skip_gaps());
   if (!is_confirming_starts_) scope_.spawn(confirm_starts());
   if (are_ends_due && !is_comparing_unverified_) scope_.spawn(compare_unverified());
+  if (are_ends_due && !is_comparing_idle_) scope_.spawn(compare_idle());
   ask_for_offsets(are_ends_due);
 }
 
@@ -188,8 +189,7 @@ void MirrorSet::tend(Items::iterator at) {
   follow_start(item);
   if ((item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item)) ||
       (item.is_in(meta::MirrorState::kPromoting) && has_finished_promotion(item))) {
-    if (item.is_in(meta::MirrorState::kResyncing) && item.emptied_attempt == item.mirror().attempt)
-      withdraw_unverified(at->first);
+    if (item.is_in(meta::MirrorState::kResyncing)) resolve_losses(at);
     item.finished_attempt = item.mirror().attempt;
     has_news_ = true;
   }

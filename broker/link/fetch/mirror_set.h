@@ -220,13 +220,17 @@ class MirrorSet {
   MirrorFeed::Comparison comparison_for(Items::iterator at);
   io::Task<void> compare_batch(Items::iterator at, base::Offset end);
   bool may_continue_unverified(Items::iterator at, base::Offset end);
+  io::Task<void> compare_idle();
   io::Task<void> compare_unverified();
-  void withdraw_unverified(const FollowKey& key);
+  void resolve_losses(Items::iterator at);
+  void on_reused_epoch(Items::iterator at);
+
+  // These are in mirror_set_batch_reads.cc.
   // It has no value if a batch is gone. A batch that cannot be read gives a storage error.
   using Difference = client::Try<std::optional<bool>>;
   io::Task<Difference> differs_before(Asked asked, base::Offset end);
+  io::Task<Difference> differs_at(Asked asked, base::Offset offset);
   io::Task<client::Try<CheckAnswer>> fetch_batch(Asked asked, base::Offset offset, bool compacts);
-  void on_reused_epoch(Items::iterator at);
 
   Node& node_;
   meta::Link link_;
@@ -249,6 +253,7 @@ class MirrorSet {
   std::map<FollowKey, Skip> skips_;
   bool is_finding_readers_ = false;
   bool is_confirming_starts_ = false;
+  bool is_comparing_idle_ = false;
   bool is_comparing_unverified_ = false;
   bool has_news_ = false;
   base::Timer step_timer_{[this] { step(); }};

@@ -4,56 +4,23 @@
 
 #include "broker/link/fetch/mirror_set.h"
 #include "broker/membership/loss_reports.h"
-#include "broker/tier/read/remote_reader.h"
-#include "common/admin/requests.h"
+#include "common/base/level.h"
 #include "common/base/mutant.h"
 
 namespace broker {
 namespace {
 
-// The slice is empty if the batch is gone. Unlike a consumer's read, this works during a resync.
-tier::Remote<LogSlice> find_batch(Partition& partition, base::Offset offset,
-                                  tier::RemoteReader* remote, tier::RemoteWait& wait) {
-  const Partition::Bounds bounds = partition.bounds();
-  if (offset < bounds.start || offset >= bounds.end) return LogSlice{};
-  if (offset < bounds.local_start && remote != nullptr) {
-    const ReadRequest request{
-        .from = offset, .bytes_max = 1, .at_least_one_batch = true, .may_block = true};
-    ReadAnswer answer{.high_watermark = bounds.end};
-    const auto done = remote->read(partition, request, answer, wait);
-    if (!done) return std::unexpected(done.error());
-    return answer.slice.value_or(LogSlice{});
-  }
-  const auto slice = partition.try_log([&](Log& log) {
-    return log.read({.from = offset,
-                     .upper_bound = log.end_offset(),
-                     .bytes_max = 1,
-                     .at_least_one_batch = true,
-                     .may_block = true});
-  });
-  if (!slice || !*slice) return std::unexpected(tier::Missing{"the mirror's log cannot be read"});
-  return **slice;
-}
-
-std::unexpected<client::Error> unreadable_batch(std::string why) {
-  client::Error error{.what = std::move(why)};
-  error.code = wire::ErrorCode::kKafkaStorageError;
-  return std::unexpected(std::move(error));
-}
-
 meta::Loss unverified_loss(const Partition& partition, base::Offset end) {
-  return {
-      .kind = meta::LossKind::kUnverified,
-      .topic = std::string(partition.topic()),
-      .topic_id = partition.topic_id(),
-      .partition = partition.index(),
-      .start = end,
-      .message = "The mirror has continued at offset " + std::to_string(end.value()) +
-                 " without comparing the batch before it with the source's, because that cannot be "
-                 "read. No record is missing unless the source's disks were restored. Check the "
-                 "buckets of both "
-                 "clusters. The mirror withdraws this report once the batches agree. After a "
-                 "promotion, run `moldau link verify` instead."};
+  return {.kind = meta::LossKind::kUnverified,
+          .topic = std::string(partition.topic()),
+          .topic_id = partition.topic_id(),
+          .partition = partition.index(),
+          .start = end,
+          .message = "The mirror has continued at offset " + std::to_string(end.value()) +
+                     " without comparing the batch before it with the source's, because that "
+                     "cannot be read. No record is missing unless the source's disks were "
+                     "restored. Check the buckets of both clusters. The mirror withdraws this loss "
+                     "once the batches agree. If the loss stays, run `moldau link verify`."};
 }
 
 }  // namespace
@@ -68,7 +35,7 @@ MirrorFeed::Comparison MirrorSet::comparison_for(Items::iterator at) {
   }
   if (item.is_epoch_reused) return kBeforeAgreeing;
   if (item.compared_end == bounds.end) return kNever;
-  // An idle partition costs no read, which might have to come from a bucket.
+  // Idle partitions are compared one after another, because their batches may come from a bucket.
   return has_stored_truncation(at) ? kBeforeAgreeing : kBeforeAppending;
 }
 
@@ -95,12 +62,15 @@ io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
   if (has_answered && differs.value_or(std::nullopt).value_or(is_suspect))
     co_return on_reused_epoch(at);
   if (!differs && !(has_answered && may_continue_unverified(at, end))) {
-    co_return retry(
-        at, proto::MirrorPartitionStatus::UNAVAILABLE,
-        "The mirror cannot compare its last batch with the source's: " + differs.error().what +
-            (has_answered ? ". It goes on once it has stored that. If `moldau loss list` is full, "
-                            "acknowledge some."
-                          : "."));
+    std::string message =
+        "The mirror cannot compare its last batch with the source's: " + differs.error().what + ".";
+    if (has_answered) {
+      message +=
+          " Check the buckets. It goes on once it has stored an unverified loss, which needs "
+          "feature version 11.";
+      set_problem(item, proto::MirrorPartitionStatus::UNAVAILABLE, message);
+    }
+    co_return retry(at, proto::MirrorPartitionStatus::UNAVAILABLE, message);
   }
   item.failed_comparisons_in_a_row = 0;
   item.is_epoch_reused = false;
@@ -112,6 +82,7 @@ io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
 // repeat the comparison.
 bool MirrorSet::may_continue_unverified(Items::iterator at, base::Offset end) {
   Item& item = at->second;
+  if (node_.image()->level() < base::kLossLevel) return false;  // A restart would forget the loss.
   const meta::Loss loss = unverified_loss(*item.partition, end);
   return MUTANT("link-forgets-failed-comparisons") ||
          meta::find_loss(*node_.image(), loss) != nullptr ||
@@ -119,15 +90,34 @@ bool MirrorSet::may_continue_unverified(Items::iterator at, base::Offset end) {
           node_.loss_reports->record(loss));
 }
 
+io::Task<void> MirrorSet::compare_idle() {
+  is_comparing_idle_ = true;
+  std::vector<Asked> idle;
+  for (auto at = items_.begin(); at != items_.end(); ++at) {
+    const auto& feed = at->second.feed;
+    if (feed != nullptr && feed->has_agreed() && feed->awaits_comparison())
+      idle.push_back(question_for(at));
+  }
+  for (const Asked& asked : idle) {
+    auto at = find(asked.key, asked.turn);
+    if (at == items_.end()) continue;
+    const Difference differs = co_await differs_before(asked, at->second.partition->bounds().end);
+    at = find(asked.key, asked.turn);
+    if (at == items_.end() || !differs) continue;
+    if (*differs == true) {
+      on_reused_epoch(at);
+    } else {
+      at->second.feed->note_compared();
+    }
+  }
+  is_comparing_idle_ = false;
+}
+
 io::Task<void> MirrorSet::compare_unverified() {
   is_comparing_unverified_ = true;
-  const auto is_unverified = [](const meta::Loss& loss) {
-    return loss.kind == meta::LossKind::kUnverified;
-  };
-  std::vector<meta::Loss> losses = node_.loss_reports->unrecorded();
-  std::erase_if(losses, std::not_fn(is_unverified));
+  std::vector<meta::Loss> losses;
   for (const meta::ImagePtr image = node_.image(); const auto& [id, loss] : image->losses()) {
-    if (is_unverified(*loss)) losses.push_back(*loss);
+    if (loss->kind == meta::LossKind::kUnverified) losses.push_back(*loss);
   }
   for (const meta::Loss& loss : losses) {
     auto at = items_.find({loss.topic_id, loss.partition});
@@ -138,7 +128,6 @@ io::Task<void> MirrorSet::compare_unverified() {
     at = find(asked.key, asked.turn);
     if (at == items_.end() || !differs) continue;
     if (*differs == true) {
-      step_soon();
       on_reused_epoch(at);
     } else if ((*differs == false || loss.is_acknowledged) &&
                !at->second.is_in(meta::MirrorState::kResyncing)) {
@@ -149,60 +138,12 @@ io::Task<void> MirrorSet::compare_unverified() {
   is_comparing_unverified_ = false;
 }
 
-void MirrorSet::withdraw_unverified(const FollowKey& key) {
+void MirrorSet::resolve_losses(Items::iterator at) {
+  const auto& [key, item] = *at;
+  node_.loss_reports->note_resync(key.topic_id, key.partition);
+  if (item.emptied_attempt != item.mirror().attempt) return;
   for (const meta::Loss& loss : node_.loss_reports->of(key.topic_id, key.partition)) {
     if (loss.kind == meta::LossKind::kUnverified) node_.loss_reports->withdraw(loss);
-  }
-}
-
-io::Task<MirrorSet::Difference> MirrorSet::differs_before(Asked asked, base::Offset end) {
-  const auto at = find(asked.key, asked.turn);
-  if (at == items_.end()) co_return std::nullopt;
-  const auto partition = at->second.partition;
-  const base::Offset offset = end - 1;
-  const base::Instant deadline = home().now() + kComparisonTimeout;
-  const auto wait = std::make_shared<tier::RemoteWait>(home(), [] {});
-  auto ours = find_batch(*partition, offset, node_.remote_reader, *wait);
-  while (!ours && home().now() < deadline) {
-    co_await io::pause_for(home(), kComparisonPause);
-    ours = find_batch(*partition, offset, node_.remote_reader, *wait);
-  }
-  if (!ours) {
-    const std::string& failure = ours.error().failure;
-    co_return unreadable_batch(failure.empty() ? "this cluster's bucket does not deliver it"
-                                               : failure);
-  }
-  if (ours->bytes.length == 0) co_return std::nullopt;
-  const auto theirs = co_await fetch_batch(asked, offset, partition->config()->compacts);
-  if (!theirs) co_return std::unexpected(theirs.error());
-  auto compare = [bytes = ours->bytes, answer = *theirs, offset]() -> Difference {
-    base::Bytes batch(bytes.length);
-    const auto done = bytes.file->read_at(batch, bytes.position);
-    if (!done) return unreadable_batch(done.error().what);
-    return batches_differ(batch, answer->records.bytes, offset);
-  };
-  co_return co_await io::run_blocking(home(), std::move(compare));
-}
-
-// The answer has no records if the batch is gone. It polls, because a fetch that waited for a
-// bucket would delay those of all other partitions.
-io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_batch(Asked asked,
-                                                                     base::Offset offset,
-                                                                     bool compacts) {
-  const CheckRead read{.from = offset};
-  const base::Instant deadline = home().now() + kComparisonTimeout;
-  while (true) {
-    const auto answer = co_await fetch_for_check(asked, read);
-    if (!answer || (*answer)->error_code == wire::ErrorCode::kOffsetOutOfRange) co_return answer;
-    const auto good = admin::accepted(read.subject(), (*answer)->error_code);
-    // No bucket delays a compacted topic.
-    if (good && (!(*answer)->records.bytes.empty() ||
-                 (compacts && (*answer)->high_watermark > offset.value())))
-      co_return answer;
-    if (home().now() >= deadline)
-      co_return unreadable_batch(good ? "no records arrive for " + read.subject()
-                                      : good.error().what);
-    co_await io::pause_for(home(), kComparisonPause);
   }
 }
 
@@ -216,6 +157,7 @@ void MirrorSet::on_reused_epoch(Items::iterator at) {
   Item& item = at->second;
   item.is_epoch_reused = true;
   enter(at, Phase::kWaiting);  // The stored loss must name the log's final end.
+  step_soon();
   if (!item.is_in(meta::MirrorState::kResyncing)) return halt_as_truncated(at, kMessage);
   set_problem(item, proto::MirrorPartitionStatus::TRUNCATED, kMessage);
   const base::Offset start = item.partition->bounds().start;
