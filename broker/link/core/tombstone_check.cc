@@ -15,6 +15,11 @@ std::string missed_marker_of(std::int64_t producer) {
          std::to_string(producer) + ".";
 }
 
+std::uint64_t content_hash(const record::RecordView& each) {
+  return 31 * verification_hash(each.key.value_or(base::BytesView())) +
+         verification_hash(each.value.value_or(base::BytesView()));
+}
+
 }  // namespace
 
 base::BytesView CheckedTail::safe_prefix(base::BytesView records, base::Offset from) const {
@@ -119,6 +124,15 @@ void TombstoneCheck::take_epoch(const record::BatchView& batch) {
   }
 }
 
+// It also objects if the source has another record at this offset.
+bool TombstoneCheck::is_at_source(std::int64_t offset, std::uint64_t hash) {
+  const auto found = std::ranges::lower_bound(source_records_, offset);
+  if (found == source_records_.end() || *found != offset) return false;
+  if (source_hashes_[static_cast<std::size_t>(found - source_records_.begin())] != hash)
+    objection_ = "The source has another record at offset " + std::to_string(offset) + ".";
+  return true;
+}
+
 void TombstoneCheck::take_batch(const record::BatchView& batch, std::int64_t& budget_bytes) {
   ComparedRecords records(batch, budget_bytes);
   if (stage_ == Stage::kNoting || is_extending_) {
@@ -126,7 +140,10 @@ void TombstoneCheck::take_batch(const record::BatchView& batch, std::int64_t& bu
     if (records.has_record()) tail_.needed.push_back({batch.last_offset(), batch.count()});
   } else if (stage_ == Stage::kSourceHead) {
     source_batches_.push_back(batch.last_offset());
-    for (; records.has_record(); records.step()) source_records_.push_back(records.offset());
+    for (; records.has_record(); records.step()) {
+      source_records_.push_back(records.offset());
+      source_hashes_.push_back(content_hash(records.record()));
+    }
   } else if (batch.is_control()) {
     take_marker(batch);
   } else {
@@ -145,8 +162,8 @@ void TombstoneCheck::take_batch(const record::BatchView& batch, std::int64_t& bu
     for (; records.has_record(); records.step()) {
       const record::RecordView& each = records.record();
       const std::int64_t offset = records.offset();
-      const bool is_unexplained = is_mirror && each.value && offset >= source_start_.value() &&
-                                  !std::ranges::binary_search(source_records_, offset);
+      const bool is_unexplained = is_mirror && !is_at_source(offset, content_hash(each)) &&
+                                  each.value && offset >= source_start_.value();
       if (each.key) take_record(verification_hash(*each.key), producer, {offset, is_unexplained});
     }
   }
@@ -229,6 +246,7 @@ void TombstoneCheck::advance(base::Offset high_watermark) {
   const bool has_read_all = stage_ == Stage::kExplaining && next_ >= high_watermark;
   if (next_ < std::min(source_next_, end_) || !objection_.empty()) return;
   source_records_.clear();
+  source_hashes_.clear();
   source_batches_.clear();
   source_next_ = next_;
   stage_ = next_ < end_ ? Stage::kSourceHead : Stage::kExplaining;

@@ -87,6 +87,7 @@ class TombstoneCheck {
   void take_batch(const record::BatchView& batch, std::int64_t& budget_bytes);
   void take_epoch(const record::BatchView& batch);
   void take_record(std::uint64_t key, std::int64_t producer, Latest latest);
+  bool is_at_source(std::int64_t offset, std::uint64_t hash);
   void take_marker(const record::BatchView& batch);
   void take_first_gap(base::Offset start, base::Offset end);
   void forget(std::uint64_t key, std::int64_t up_to);
@@ -117,6 +118,7 @@ class TombstoneCheck {
   base::Offset next_;  // The records below it have been replayed.
   // These are the offsets in the source's last answer about the head.
   std::vector<std::int64_t> source_records_;
+  std::vector<std::uint64_t> source_hashes_;  // There is one for each of those records.
   std::vector<base::Offset> source_batches_;
   // A pass looks at the keys whose hashes are in this range.
   std::uint64_t first_key_ = 0;

@@ -57,6 +57,7 @@ TEST(MissedTombstones, AreToldFromOtherGaps) {
   };
   for (const auto& [mirror, source, objection] : {Case{"", "..a", ""},
                                                   {"abc", "abc..d", ""},
+                                                  {"abc", "ax...c", "another record at offset 1"},
                                                   {"abc", "....cBa", ""},
                                                   {"aAb", "..b.c", ""},
                                                   {"..b", "aAb.c", ""},
