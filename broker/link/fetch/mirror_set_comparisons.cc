@@ -65,9 +65,10 @@ io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
     std::string message =
         "The mirror cannot compare its last batch with the source's: " + differs.error().what + ".";
     if (has_answered) {
-      message +=
-          " Check the buckets. It goes on once it has stored an unverified loss, which needs "
-          "feature version 11.";
+      message += node_.image()->level() < base::kLossLevel
+                     ? " Check the buckets. After `moldau cluster upgrade finalize`, it would go "
+                       "on meanwhile."
+                     : " Check the buckets. It goes on once it has stored an unverified loss.";
       set_problem(item, proto::MirrorPartitionStatus::UNAVAILABLE, message);
     }
     co_return retry(at, proto::MirrorPartitionStatus::UNAVAILABLE, message);
@@ -101,12 +102,15 @@ io::Task<void> MirrorSet::compare_idle() {
   for (const Asked& asked : idle) {
     auto at = find(asked.key, asked.turn);
     if (at == items_.end()) continue;
-    const Difference differs = co_await differs_before(asked, at->second.partition->bounds().end);
+    const base::Offset end = at->second.partition->bounds().end;
+    const Difference differs = co_await differs_before(asked, end);
     at = find(asked.key, asked.turn);
-    if (at == items_.end() || !differs) continue;
-    if (*differs == true) {
+    if (at == items_.end()) continue;
+    if (differs && *differs == true) {
       on_reused_epoch(at);
-    } else {
+    } else if (differs || (differs.error().code == wire::ErrorCode::kKafkaStorageError &&
+                           may_continue_unverified(at, end))) {
+      at->second.failed_comparisons_in_a_row = 0;
       at->second.feed->note_compared();
     }
   }
@@ -119,6 +123,7 @@ io::Task<void> MirrorSet::compare_unverified() {
   for (const meta::ImagePtr image = node_.image(); const auto& [id, loss] : image->losses()) {
     if (loss->kind == meta::LossKind::kUnverified) losses.push_back(*loss);
   }
+  if (!losses.empty()) co_await io::pause_for(home(), kMirrorProblemPause);
   for (const meta::Loss& loss : losses) {
     auto at = items_.find({loss.topic_id, loss.partition});
     if (at == items_.end() || at->second.feed == nullptr || !at->second.feed->has_agreed())
