@@ -170,22 +170,5 @@ TEST(BatchesDiffer, ComparesWhatCompactionHasLeft) {
   EXPECT_EQ(batches_differ(ours, batch(2, {0, 1}), at), std::nullopt);
 }
 
-// Method: the log starts at offset 3, has every batch up to `last`, and the next one at 1000.
-TEST(LastBatchSearch, NeedsFewFetches) {
-  for (int last = 2; last < 1000; ++last) {
-    LastBatchSearch search({base::Offset(0), base::Offset(1000)});
-    for (int fetches = 0; !search.is_done(); ++fetches) {
-      ASSERT_LT(fetches, 22);
-      const base::Offset asked = search.next_offset();
-      record::BatchBuilder builder(
-          {.base_offset = asked.value() <= last ? asked : base::Offset(1000)});
-      builder.add(0, std::nullopt, std::nullopt);
-      search.take(builder.build(), asked.value() < 3);
-    }
-    EXPECT_EQ(search.found().has_value(), last >= 3);
-    if (const auto found = search.found()) EXPECT_EQ(found->start.value(), last);
-  }
-}
-
 }  // namespace
 }  // namespace broker

@@ -128,8 +128,10 @@ void TombstoneCheck::take_epoch(const record::BatchView& batch) {
 bool TombstoneCheck::is_at_source(std::int64_t offset, std::uint64_t hash) {
   const auto found = std::ranges::lower_bound(source_records_, offset);
   if (found == source_records_.end() || *found != offset) return false;
-  if (source_hashes_[static_cast<std::size_t>(found - source_records_.begin())] != hash)
+  if (source_hashes_[static_cast<std::size_t>(found - source_records_.begin())] != hash) {
+    has_diverged_ = true;
     objection_ = "The source has another record at offset " + std::to_string(offset) + ".";
+  }
   return true;
 }
 

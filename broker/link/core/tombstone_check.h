@@ -63,6 +63,8 @@ class TombstoneCheck {
 
   // Returns a sentence that says why the mirror cannot go on, or an empty text.
   const std::string& objection() const { return objection_; }
+  // Returns whether the source has another record at one of the mirror's offsets.
+  bool has_diverged() const { return has_diverged_; }
   const CheckedTail& tail() const { return tail_; }
 
  private:
@@ -100,6 +102,7 @@ class TombstoneCheck {
   const std::size_t keys_max_;
   Stage stage_ = Stage::kNoting;
   std::string objection_;
+  bool has_diverged_ = false;
 
   CheckedTail tail_;
   base::Offset noting_until_{-1};

@@ -82,6 +82,7 @@ TEST(MissedTombstones, AreToldFromOtherGaps) {
       answer_check(check, mirror, source, batches);
       EXPECT_FALSE(check.next_read());
       EXPECT_EQ(check.objection().empty(), objection.empty());
+      EXPECT_EQ(check.has_diverged(), objection.starts_with("another"));
       EXPECT_THAT(check.objection(), testing::HasSubstr(objection));
     }
   }

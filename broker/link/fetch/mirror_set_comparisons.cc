@@ -75,8 +75,16 @@ io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
   }
   item.failed_comparisons_in_a_row = 0;
   item.is_epoch_reused = false;
+  if (differs && !differs->has_value() && needs_all_compared(item, end)) co_return on_compacted(at);
   item.compared_end = end;
   enter(at, Phase::kWaiting);
+}
+
+// If compaction has left nothing of the last batch, a TombstoneCheck compares the other records.
+bool MirrorSet::needs_all_compared(const Item& item, base::Offset end) {
+  return item.partition->config()->compacts && end == item.partition->bounds().end &&
+         item.mirror().state != meta::MirrorState::kResyncing &&
+         (item.checked_tail == nullptr || item.checked_tail->end < end);
 }
 
 // An outage of a bucket must not stop the copying for long. The stored loss has every later leader
@@ -103,15 +111,24 @@ io::Task<void> MirrorSet::compare_idle() {
     auto at = find(asked.key, asked.turn);
     if (at == items_.end()) continue;
     const base::Offset end = at->second.partition->bounds().end;
-    const Difference differs = co_await differs_before(asked, end);
-    at = find(asked.key, asked.turn);
-    if (at == items_.end()) continue;
-    if (differs && *differs == true) {
-      on_reused_epoch(at);
-    } else if (differs || (differs.error().code == wire::ErrorCode::kKafkaStorageError &&
-                           may_continue_unverified(at, end))) {
-      at->second.failed_comparisons_in_a_row = 0;
-      at->second.feed->note_compared();
+    // The attempts follow each other, so that an outage gives its first loss soon.
+    for (int attempt = 0; attempt < kComparisonAttempts; ++attempt) {
+      const Difference differs = co_await differs_before(asked, end);
+      at = find(asked.key, asked.turn);
+      if (at == items_.end() ||
+          (!differs && differs.error().code != wire::ErrorCode::kKafkaStorageError))
+        break;
+      if (!differs && !may_continue_unverified(at, end)) continue;
+      if (differs && *differs == true) {
+        on_reused_epoch(at);
+      } else if (differs && !differs->has_value() && needs_all_compared(at->second, end)) {
+        step_soon();
+        on_compacted(at);
+      } else {
+        at->second.failed_comparisons_in_a_row = 0;
+        at->second.feed->note_compared();
+      }
+      break;
     }
   }
   is_comparing_idle_ = false;
