@@ -34,6 +34,8 @@ inline constexpr std::uint32_t kMirrorFailuresUntilProblem = 5;
 inline constexpr int kComparisonAttempts = 3;
 inline constexpr std::chrono::seconds kComparisonTimeout{3};
 inline constexpr std::chrono::milliseconds kComparisonPause{100};
+// It goes back by so many of a compacted source's batches to find one that it can compare.
+inline constexpr int kComparedBatchesMax = 8;
 // Stale metadata and a restored source look alike at first. They are told apart after this time.
 inline constexpr std::chrono::seconds kStaleSourceMetadataMax{30};
 // The source's end offsets that a mirror has not reached. Beyond this, the lag is less exact.

@@ -130,4 +130,24 @@ std::optional<bool> batches_differ(base::BytesView ours, base::BytesView theirs,
   return differ;
 }
 
+base::Offset LastBatchSearch::next_offset() const {
+  const std::int64_t half = (left_.end.value() - left_.start.value()) / 2;
+  const std::int64_t step = std::max(step_min_, std::min(half, end_.value() - left_.end.value()));
+  return std::max(left_.start, left_.end - step);
+}
+
+void LastBatchSearch::take(base::BytesView records, bool is_below_log_start) {
+  const base::Offset asked = next_offset();
+  const auto batch = record::BatchView::parse(records);
+  step_min_ = batch ? std::max(batch->count(), 1) : 1;
+  if (is_below_log_start) {
+    left_.start = asked + 1;
+  } else if (batch && batch->base_offset() < end_) {
+    left_.start = std::clamp(batch->next_offset(), asked + 1, end_);
+    found_ = {batch->base_offset(), left_.start};
+  } else {
+    left_.end = asked;
+  }
+}
+
 }  // namespace broker

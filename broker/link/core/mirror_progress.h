@@ -99,4 +99,25 @@ base::BytesView batches_below(base::BytesView records, base::Offset end);
 std::optional<bool> batches_differ(base::BytesView ours, base::BytesView theirs,
                                    base::Offset offset);
 
+// Finds the last batch of a compacted log that overlaps a range. The first fetch shows whether
+// there is any. The others go back from the end in growing steps, and then bisect.
+class LastBatchSearch {
+ public:
+  explicit LastBatchSearch(OffsetRange range)
+      : left_(range), end_(range.end), step_min_(range.end.value() - range.start.value()) {}
+  bool is_done() const { return left_.start >= left_.end; }
+  base::Offset next_offset() const;
+  // Takes what a fetch at next_offset() has returned.
+  void take(base::BytesView records, bool is_below_log_start);
+  // Returns the batch's offsets below the range's end.
+  std::optional<OffsetRange> found() const { return found_; }
+
+ private:
+  OffsetRange left_;
+  const base::Offset end_;
+  std::optional<OffsetRange> found_;
+  // Steps below the last batch's count of records would fetch a large batch again and again.
+  std::int64_t step_min_;
+};
+
 }  // namespace broker

@@ -170,5 +170,40 @@ TEST(BatchesDiffer, ComparesWhatCompactionHasLeft) {
   EXPECT_EQ(batches_differ(ours, batch(2, {0, 1}), at), std::nullopt);
 }
 
+// Method: the log starts at offset 3, has every batch up to `last`, and the next one at 1000.
+TEST(LastBatchSearch, NeedsFewFetches) {
+  for (int last = 2; last < 1000; ++last) {
+    LastBatchSearch search({base::Offset(0), base::Offset(1000)});
+    for (int fetches = 0; !search.is_done(); ++fetches) {
+      ASSERT_LT(fetches, 22);
+      const base::Offset asked = search.next_offset();
+      record::BatchBuilder builder(
+          {.base_offset = asked.value() <= last ? asked : base::Offset(1000)});
+      builder.add(0, std::nullopt, std::nullopt);
+      search.take(builder.build(), asked.value() < 3);
+    }
+    EXPECT_EQ(search.found().has_value(), last >= 3);
+    if (const auto found = search.found()) EXPECT_EQ(found->start.value(), last);
+  }
+}
+
+// Method: each batch has 100 records, and those from offset `kept` to 1000 are gone.
+TEST(LastBatchSearch, StepsByWholeBatches) {
+  for (const auto& [kept, expected] : {std::pair(0, 1), {900, 3}}) {
+    LastBatchSearch search({base::Offset(0), base::Offset(1000)});
+    int fetches = 0;
+    for (; !search.is_done(); ++fetches) {
+      const std::int64_t asked = search.next_offset().value();
+      record::BatchBuilder builder(
+          {.base_offset = base::Offset(asked < kept ? asked / 100 * 100 : 1000)});
+      for (int i = 0; i < 100; ++i) builder.add(0, std::nullopt, std::nullopt);
+      search.take(builder.build(), false);
+    }
+    EXPECT_EQ(fetches, expected);
+    EXPECT_EQ(search.found().value_or(OffsetRange{base::Offset(0), base::Offset(0)}).end.value(),
+              kept);
+  }
+}
+
 }  // namespace
 }  // namespace broker

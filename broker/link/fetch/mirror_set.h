@@ -219,7 +219,6 @@ class MirrorSet {
   // These are in mirror_set_comparisons.cc.
   MirrorFeed::Comparison comparison_for(Items::iterator at);
   io::Task<void> compare_batch(Items::iterator at, base::Offset end);
-  static bool needs_all_compared(const Item& item, base::Offset end);
   bool may_continue_unverified(Items::iterator at, base::Offset end);
   io::Task<void> compare_idle();
   io::Task<void> compare_unverified();
@@ -230,6 +229,7 @@ class MirrorSet {
   // It has no value if a batch is gone. A batch that cannot be read gives a storage error.
   using Difference = client::Try<std::optional<bool>>;
   io::Task<Difference> differs_before(Asked asked, base::Offset end);
+  io::Task<Difference> differs_at(Asked asked, base::Offset offset);
   io::Task<client::Try<CheckAnswer>> fetch_batch(Asked asked, base::Offset offset, bool compacts);
 
   Node& node_;

@@ -1,4 +1,4 @@
-// MirrorSet: how it reads one batch of the mirror and of the source, to compare them.
+// MirrorSet: how it finds and reads a batch that both the mirror and the source still have.
 #include <utility>
 
 #include "broker/link/fetch/mirror_set.h"
@@ -40,8 +40,34 @@ std::unexpected<client::Error> unreadable_batch(std::string why) {
 
 }  // namespace
 
+// If compaction has left nothing to compare at the end, an earlier batch may show a difference. It
+// cannot show that there is none, because it may be older than the source's snapshot.
 io::Task<MirrorSet::Difference> MirrorSet::differs_before(Asked asked, base::Offset end) {
-  const base::Offset offset = end - 1;
+  end = end - 1;
+  Difference differs = co_await differs_at(asked, end);
+  if (!differs || differs->has_value()) co_return differs;
+  for (int round = 0; round < kComparedBatchesMax && differs && !differs->has_value(); ++round) {
+    const auto at = find(asked.key, asked.turn);
+    if (at == items_.end() || !at->second.partition->config()->compacts) break;
+    LastBatchSearch search({at->second.partition->bounds().start, end});
+    while (!search.is_done()) {
+      while (loops_.throttle().wait(home().now()) > base::Duration{})
+        co_await io::pause_for(home(), loops_.throttle().wait(home().now()));
+      const auto answer = co_await fetch_batch(asked, search.next_offset(), true);
+      if (!answer) co_return std::unexpected(answer.error());
+      loops_.throttle().record(std::ssize((*answer)->records.bytes), home().now());
+      search.take((*answer)->records.bytes,
+                  (*answer)->error_code == wire::ErrorCode::kOffsetOutOfRange);
+    }
+    const auto found = search.found();
+    if (!found) break;
+    differs = co_await differs_at(asked, found->end - 1);
+    end = found->start;
+  }
+  co_return differs && *differs == false ? Difference() : differs;
+}
+
+io::Task<MirrorSet::Difference> MirrorSet::differs_at(Asked asked, base::Offset offset) {
   const auto at = find(asked.key, asked.turn);
   if (at == items_.end()) co_return std::nullopt;
   const auto partition = at->second.partition;

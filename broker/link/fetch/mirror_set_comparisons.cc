@@ -75,16 +75,8 @@ io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
   }
   item.failed_comparisons_in_a_row = 0;
   item.is_epoch_reused = false;
-  if (differs && !differs->has_value() && needs_all_compared(item, end)) co_return on_compacted(at);
   item.compared_end = end;
   enter(at, Phase::kWaiting);
-}
-
-// If compaction has left nothing of the last batch, a TombstoneCheck compares the other records.
-bool MirrorSet::needs_all_compared(const Item& item, base::Offset end) {
-  return item.partition->config()->compacts && end == item.partition->bounds().end &&
-         item.mirror().state != meta::MirrorState::kResyncing &&
-         (item.checked_tail == nullptr || item.checked_tail->end < end);
 }
 
 // An outage of a bucket must not stop the copying for long. The stored loss has every later leader
@@ -121,9 +113,6 @@ io::Task<void> MirrorSet::compare_idle() {
       if (!differs && !may_continue_unverified(at, end)) continue;
       if (differs && *differs == true) {
         on_reused_epoch(at);
-      } else if (differs && !differs->has_value() && needs_all_compared(at->second, end)) {
-        step_soon();
-        on_compacted(at);
       } else {
         at->second.failed_comparisons_in_a_row = 0;
         at->second.feed->note_compared();

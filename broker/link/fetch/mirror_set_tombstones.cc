@@ -92,7 +92,6 @@ io::Task<void> MirrorSet::check_tombstones(Items::iterator at) {
   if (!MUTANT("link-misses-tombstones")) item.missed = check->objection();
   if (!item.missed.empty()) co_return halt_for_tombstones(at, item.missed);
   ++item.check_count;
-  item.compared_end = bounds.end;
   item.checked_tail = std::make_shared<CheckedTail>(check->tail());
   enter(at, Phase::kWaiting);
 }
