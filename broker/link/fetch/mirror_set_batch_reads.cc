@@ -51,11 +51,9 @@ io::Task<MirrorSet::Difference> MirrorSet::differs_before(Asked asked, base::Off
     if (at == items_.end() || !at->second.partition->config()->compacts) break;
     LastBatchSearch search({at->second.partition->bounds().start, end});
     while (!search.is_done()) {
-      while (loops_.throttle().wait(home().now()) > base::Duration{})
-        co_await io::pause_for(home(), loops_.throttle().wait(home().now()));
+      // A wait for the throttle would stop the copying for long enough to miss a tombstone.
       const auto answer = co_await fetch_batch(asked, search.next_offset(), true);
       if (!answer) co_return std::unexpected(answer.error());
-      loops_.throttle().record(std::ssize((*answer)->records.bytes), home().now());
       search.take((*answer)->records.bytes,
                   (*answer)->error_code == wire::ErrorCode::kOffsetOutOfRange);
     }
