@@ -1,4 +1,5 @@
-"""A mirror's disk is full, its controllers are restored, its source is recreated, or a promotion misses a broker."""
+"""A mirror's disk is full, its controllers are restored, its source is recreated or has a quota, or a promotion
+misses a broker."""
 
 import os
 import shutil
@@ -131,11 +132,35 @@ def freeze_a_follower_of_the_source(sites: Sites) -> None:
     check_exactly_once(read_all(target.bootstrap, ["orders"]), written, "a consumer")
 
 
+def resume_behind_a_quota(sites: Sites) -> None:
+    """One full response uses up the quota, and Kafka then answers the mirror's comparison without a partition."""
+    source, target = sites.new_kafka(), sites.new_moldau()
+    start_together((source, target))
+    create_topic(sites, source.bootstrap, "orders", 2)
+    link = mirror_all(sites, source.bootstrap, target.bootstrap)
+    batch = wire.batch([(None, os.urandom(900_000))])
+
+    def write_batches(count: int) -> None:
+        with wire.Connection(source) as connection:
+            for partition in [0, 1] * count:
+                equal(wire.produce(connection, "orders", batch, -1, partition)[0], 0, "the error of a write")
+
+    write_batches(1)
+    link.await_same_logs(source.bootstrap, ["orders"])
+    ends = end_offsets(target.bootstrap, "orders")
+    link.run("pause")
+    sites.commands(source.bootstrap).run("quota", "set", "--client-id", "*", "consumer_byte_rate=400000")
+    write_batches(4)
+    link.run("resume")
+    link.until("the backlog", lambda: end_offsets(target.bootstrap, "orders") == [end + 4 for end in ends])
+
+
 def run_operations(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "operations: controllers are restored from before a promotion, and no record is lost": restore_the_controllers,
         "operations: the old and the new records of a recreated topic are kept": recreate_the_source_topic,
         "operations: a promotion waits for an in-sync follower of the source": freeze_a_follower_of_the_source,
+        "operations: a mirror resumes behind a quota of Apache Kafka": resume_behind_a_quota,
     }, long=True)
     if sites.long:
         run_on_disks(suite, [("operations: a mirror reports its full disk, and continues when there is space", "xfs",

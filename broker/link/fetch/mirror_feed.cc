@@ -46,6 +46,8 @@ FollowState MirrorFeed::follow_state() {
   state.leader = options_.source_leader;
   state.leader_epoch = options_.source_leader_epoch;
   state.throttled = options_.is_throttled;
+  // The first answer only shows whether the epochs agree, so it asks for as little as a full disk.
+  if (awaits_comparison() && !has_agreed()) state.full = true;
   if (looks_back_) state.fetch_offset = state.end = state.end - 1;
   if (MUTANT("link-ignores-divergence")) state.last_fetched_epoch.reset();
   return state;
@@ -119,8 +121,8 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       (is_premature && std::exchange(premature_at_, answer.fetch_offset) == answer.fetch_offset)) {
     return stop_for({.kind = Kind::kImpossible});
   }
-  if (awaits_comparison() &&
-      (options_.comparison == Comparison::kBeforeAgreeing || !own.records.empty()))
+  if (awaits_comparison() && (options_.comparison == Comparison::kBeforeAgreeing ||
+                              answer.high_watermark > answer.fetch_offset))
     return stop_for({.kind = Kind::kUncompared});
   const auto& tail = options_.checked_tail;
   if (survey.was_compacted && refuses_compacted_ && !looks_back_) {

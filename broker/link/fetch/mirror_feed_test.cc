@@ -52,7 +52,7 @@ class FeedFromSource : public testing::Test {
     return builder.build();
   }
   void answer(Data data, base::BytesView records = {}) {
-    data.high_watermark = 10;
+    data.high_watermark = source_end;
     data.records = wire::Records::of(records);
     wire::FetchResponse response;
     response.responses.push_back({.topic_id = kSourceTopic, .partitions = {data}});
@@ -87,6 +87,7 @@ class FeedFromSource : public testing::Test {
   std::shared_ptr<std::atomic<std::uint64_t>> bytes =
       std::make_shared<std::atomic<std::uint64_t>>();
   std::shared_ptr<MirrorFeed> feed;
+  std::int64_t source_end = 10;
   bool needs_last_batch = false;
   MirrorFeed::Comparison comparison = MirrorFeed::Comparison::kNever;
   Stops stops;
@@ -176,13 +177,17 @@ TEST_F(FeedFromSource, LooksForItsLastBatchInACompactedSource) {
 // Goal: an idle partition agrees before its comparison, unless its source has reused an epoch.
 TEST_F(FeedFromSource, AppendsNothingBeforeAComparison) {
   comparison = MirrorFeed::Comparison::kBeforeAppending;
+  source_end = 0;
   assign();
   answer({});
   EXPECT_TRUE(feed->has_agreed());
+  source_end = 10;
   answer({}, batch(0, 4));
   comparison = MirrorFeed::Comparison::kBeforeAgreeing;
+  source_end = 0;
   assign();
   answer({});
+  source_end = 10;
   EXPECT_FALSE(feed->has_agreed());
   EXPECT_EQ(stops, Stops(2, FeedStop::Kind::kUncompared));
   EXPECT_EQ(end(), base::Offset(0));
@@ -190,6 +195,15 @@ TEST_F(FeedFromSource, AppendsNothingBeforeAComparison) {
   feed->note_compared();
   answer({}, batch(0, 4));
   EXPECT_EQ(end(), base::Offset(1));
+}
+
+// Goal: a backlog is not fetched twice, which would use up a quota at the source.
+TEST_F(FeedFromSource, FetchesNoBacklogBeforeAComparison) {
+  comparison = MirrorFeed::Comparison::kBeforeAppending;
+  assign();
+  EXPECT_EQ(asked().topics.at(0).partitions.at(0).partition_max_bytes, 1);
+  answer({});
+  EXPECT_EQ(stops, Stops{FeedStop::Kind::kUncompared});
 }
 
 // Goal: the word of the source's leader alone deletes no record.

@@ -150,14 +150,23 @@ io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked a
             .fetch_offset = read.from.value(),
             .partition_max_bytes = read.bytes_max});
   client::Client& side = read.is_source ? parts_.clients->source() : parts_.clients->local();
-  auto reply = co_await side.try_call<wire::FetchResponse>(
-      client::Target::broker_id(leader.leader), std::move(call.request),
-      home().now() + kSourceFetchTimeout, call.versions, client::Lane::kFetch);
-  if (!reply) co_return std::unexpected(reply.error());
-  const auto kept = std::make_shared<client::Reply<wire::FetchResponse>>(std::move(*reply));
-  const client::FetchAnswer* answer = client::answers_in(kept->body).find(topic, id, index);
-  if (answer == nullptr) co_return std::unexpected(admin::missing_from_response(read.subject()));
-  co_return CheckAnswer(kept, answer);
+  const base::Instant deadline = home().now() + kSourceFetchTimeout;
+  while (true) {
+    auto reply = co_await side.try_call<wire::FetchResponse>(
+        client::Target::broker_id(leader.leader), wire::FetchRequest(call.request),
+        home().now() + kSourceFetchTimeout, call.versions, client::Lane::kFetch);
+    if (!reply) co_return std::unexpected(reply.error());
+    const auto kept = std::make_shared<client::Reply<wire::FetchResponse>>(std::move(*reply));
+    const client::FetchAnswer* answer = client::answers_in(kept->body).find(topic, id, index);
+    if (answer != nullptr) co_return CheckAnswer(kept, answer);
+    // Kafka answers a fetch that exceeds a quota without any partition.
+    const std::chrono::milliseconds throttle(kept->body.throttle_time_ms);
+    if (throttle.count() <= 0 || find(asked.key, asked.turn) == items_.end())
+      co_return std::unexpected(admin::missing_from_response(read.subject()));
+    if (home().now() >= deadline)
+      co_return std::unexpected(client::Error{.what = "a quota holds back " + read.subject()});
+    co_await io::pause_for(home(), std::clamp(throttle, kComparisonPause, kMirrorPauseMax));
+  }
 }
 
 }  // namespace broker
