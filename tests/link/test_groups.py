@@ -5,11 +5,11 @@ from pathlib import Path
 
 from confluent_kafka import OFFSET_INVALID
 
-from harness.checks import equal
+from harness.checks import check, equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
 from harness.wait import until_equal
-from link.clients import commit, committed, write
+from link.clients import Reader, commit, committed, write
 from link.steps import await_caught_up, await_problems, create_topic, mirror_all, run_tests, two_nodes
 
 
@@ -92,8 +92,31 @@ def reset_during_a_restart(sites: Sites) -> None:
     link.run("verify")
 
 
+def mirror_a_topic_of_a_moved_group(sites: Sites) -> None:
+    a, b = (node.bootstrap for node in two_nodes(sites))
+    for topic in "first", "later":
+        create_topic(sites, a, topic, 1)
+        write(a, [topic], 8)
+        commit(a, "billing", topic, [2])
+    link = sites.link(b, "dr")
+    link.run("create", "--source", a, "--topics", "first", "--groups", "*")
+    await_caught_up(link)
+    reader = Reader("billing", b, ["first"], continues=True).start()
+    link.until("the member's commit", lambda: committed(b, "billing", "first")[0][0] == 8)
+    link.run("verify")
+    link.run("update", "--topics", "first,later")
+    link.until("the warning", lambda: "no offset in later-0" in link.run("status", "--wide"))
+    check("later-0 is 2 at the source and missing here" in link.run("verify", code=1), "verify does not name the offset")
+    check("billing" in link.run("promote", "--yes").partition("warning")[2], "the promotion does not warn")
+    reader.stop()
+    link.until("the offset", lambda: committed(b, "billing", "later")[0][0] == 2)
+    link.run("verify")
+
+
 def run_groups(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "groups: offsets stay where the source's log has diverged": truncate_the_source,
         "groups: a failover lowers offsets that a truncated mirror has lost": truncate_the_mirror,
         "groups: a reset and a deletion at the source survive a restart here": reset_during_a_restart})
+    run_tests(suite, sites, {"groups: a moved group without an offset is named": mirror_a_topic_of_a_moved_group},
+              long=True)

@@ -24,7 +24,11 @@ struct LaggingPosition {
   GroupPosition position;
 };
 
-// A group that has no members here. The listing of a side that lacks it has no coordinator.
+bool has_members(const admin::ListedGroup& group) {
+  return group.coordinator >= 0 && group.state != "Empty" && group.state != "Dead";
+}
+
+// The listing of a side that lacks the group has no coordinator.
 struct ComparedGroup {
   const admin::ListedGroup& listed_at_source;
   const admin::ListedGroup& listed_here;
@@ -60,7 +64,8 @@ void compare_positions(const Verification& all, ComparedGroup group, VerifyLook&
     look.add_unreadable("group", name, {.what = "its start offsets are not available"});
   if (is_share != is_share_group(group.listed_here))
     look.found.push_back({{"group", name, "It is a share group in only one of the clusters."}});
-  add_missing_share_starts(all.call.link, *image, group.here, group.source);
+  if (!has_members(group.listed_here))
+    add_missing_share_starts(all.call.link, *image, group.here, group.source);
   std::map<client::TopicPartition, GroupPosition> positions;
   for (const auto& [partition, committed] : group.here.committed)
     positions[partition] = {.at_source = -1, .here = committed.offset};
@@ -69,6 +74,8 @@ void compare_positions(const Verification& all, ComparedGroup group, VerifyLook&
   for (auto& [partition, position] : positions) {
     const meta::Topic* topic = compared(partition);
     if (topic == nullptr || unstable.contains(partition)) continue;
+    // A group that has moved keeps its own offsets, but it must have some.
+    if (position.here && has_members(group.listed_here)) continue;
     position.may_be_ahead = group.may_be_ahead(*topic, partition);
     if (is_group_behind(position)) {
       lagging.push_back({&name, partition, position});
@@ -153,11 +160,8 @@ io::Task<Try<void>> look_at_groups(const Verification& all, VerifyLook& look) {
     ++look.item_count;
     const admin::ListedGroup* theirs = find_listed(listed->groups, name);
     const admin::ListedGroup* own = find_listed(ours->groups, name);
-    // A group that has members here has moved. Without a whole list, an absent one may have as
-    // well.
-    if (own != nullptr ? own->state != "Empty" && own->state != "Dead" : !ours->errors.empty())
-      continue;
-    if (theirs == nullptr && !listed->errors.empty()) continue;
+    if (own == nullptr && !ours->errors.empty()) continue;
+    if (theirs == nullptr && (!listed->errors.empty() || has_members(*own))) continue;
     const admin::ListedGroup absent{.name = name, .type = type};
     at_source.push_back(theirs != nullptr ? *theirs : absent);
     here.push_back(own != nullptr ? *own : absent);

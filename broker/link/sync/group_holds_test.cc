@@ -279,5 +279,17 @@ TEST_F(LinkGroupHolds, NamesAGroupWithoutAFirstOffset) {
   EXPECT_TRUE(groups->report().skipped.empty());
 }
 
+// Goal: the same for a group that had members here before its topic was mirrored.
+TEST_F(LinkGroupHolds, NamesAMovedGroupWithoutAnOffset) {
+  ours.groups["g"].state = "Stable";
+  EXPECT_EQ(pass_at(20), -1);
+  EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("has members here"));
+  ours.groups["g"].state = "Empty";
+  EXPECT_EQ(pass(), 20);
+  ours.groups["g"].state = "Stable";
+  EXPECT_EQ(pass_at(30), 20);
+  EXPECT_TRUE(groups->report().skipped.empty());
+}
+
 }  // namespace
 }  // namespace broker

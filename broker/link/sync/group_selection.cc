@@ -46,6 +46,19 @@ bool keep_followed_topics(const meta::Link& link, const meta::Image& image, Grou
   return !offsets.is_empty();
 }
 
+// A group with members takes no offsets, so it lacks those of a topic that is mirrored later.
+std::optional<std::string> why_moved_group_may_skip(const GroupOffsets& source,
+                                                    const GroupOffsets& here) {
+  for (const auto& [partition, offset] : source.committed) {
+    if (here.committed.contains(partition) || here.unstable.contains(partition)) continue;
+    return "It has members here and no offset in " + partition.first + "-" +
+           std::to_string(partition.second) +
+           ", where it may skip records. Stop its members until the link has copied that offset, "
+           "or exclude the group.";
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 const meta::Topic* followed_topic(const meta::Link& link, const meta::Image& image,
@@ -125,7 +138,7 @@ std::vector<GroupSync::Group> GroupSync::select(Pass& pass, const meta::Image& i
 }
 
 io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
-  std::vector<Group*> idle;
+  std::vector<Group*> read;
   std::vector<admin::ListedGroup> asked;
   for (Group& group : groups) {
     FollowedGroup& status = group.status;
@@ -141,19 +154,27 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
       }
       history.has_had_members = is_known_to_have_had_members(*here);
     }
-    if (status.has_moved) continue;
-    for (const auto& [topic, index] : group.source.unstable)
-      (status.is_share ? status.behind_on : status.awaits_transactions_on).insert(topic);
-    idle.push_back(&group);
+    if (status.has_moved && group.source.committed.empty()) continue;
+    for (const auto& [topic, index] : group.source.unstable) {
+      if (!status.has_moved)
+        (status.is_share ? status.behind_on : status.awaits_transactions_on).insert(topic);
+    }
+    read.push_back(&group);
     asked.push_back({.name = status.name,
                      .type = std::string(status.is_share ? admin::kShareGroupType : ""),
                      .coordinator = here != nullptr ? here->coordinator : -1});
   }
   auto offsets = co_await read_group_offsets(host_.local(), std::move(asked), OffsetView::kStored);
   const meta::ImagePtr image = host_.image_for(pass.link);
-  for (std::size_t i = 0; i < idle.size() && image != nullptr; ++i) {
-    Group& group = *idle[i];
+  for (std::size_t i = 0; i < read.size() && image != nullptr; ++i) {
+    Group& group = *read[i];
     if (!offsets[i]) pass.on_local_error(offsets[i].error());
+    if (group.status.has_moved) {
+      if (auto why =
+              offsets[i] ? why_moved_group_may_skip(group.source, *offsets[i]) : std::nullopt)
+        pass.skip(group.status.name, std::move(*why));
+      continue;
+    }
     // A group that has offsets and was not listed may have had members.
     if (!offsets[i] || (group.listed_here == nullptr && !offsets[i]->committed.empty())) {
       if (group.source.is_empty()) pass.is_complete = false;
