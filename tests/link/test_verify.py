@@ -122,8 +122,20 @@ def verify_mirrors_that_stand(sites: Sites) -> None:
         check("cannot be verified" in link.run("verify", code=1), "the unreachable source is not named")
 
 
+def verify_an_early_reversal(sites: Sites) -> None:
+    a, b = (node.bootstrap for node in two_nodes(sites))
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 5)
+    mirror_all(sites, a, b).await_same_logs(a, ["orders"])
+    back = sites.link(a, "back")
+    back.run("reverse", "--source", b, "--yes")
+    back.run("status", "--wait", code=1)
+    equal([each["name"] for each in back.json("verify", code=1)["differences"]], ["orders"], "the differences")
+
+
 def run_verify(suite: Suite, sites: Sites) -> None:
     sites.run(suite, "verify: stopped and paused mirrors do not pass", verify_mirrors_that_stand)
     sites.run(suite, "verify: the source cleans first", lambda _: verify_a_busy_source(sites, True), long=True)
     sites.run(suite, "verify: the mirror cleans first", lambda _: verify_a_busy_source(sites, False), long=True)
+    sites.run(suite, "verify: a link that skips all its topics does not pass", verify_an_early_reversal, long=True)
     sites.run(suite, "verify: changed batches are found", find_changed_batches, long=True)
