@@ -10,6 +10,7 @@
 #include "broker/access/access_control.h"
 #include "broker/dead_letter/dead_letter_batch.h"
 #include "broker/dead_letter/dead_letter_principal.h"
+#include "broker/dead_letter/unchecked_groups.h"
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/membership/controller_client.h"
@@ -195,7 +196,7 @@ wire::Error DeadLetterWriter::Delivery::authorize(const config::Overrides& group
                                                   bool creates_topic) {
   const auto check = [&](std::string_view key, const DeadLetterAccess& access) {
     const auto user = DeadLetterPrincipal::of(group, key);
-    if (!user) return wire::Error();
+    if (!user) return check_copied_dead_letters(node_, group, access.copied_topic);
     return user->check(node_.access_control->permissions_of(user->principal, user->host), access);
   };
   const DeadLetterAccess writing{.topic = topic_, .creates_topic = creates_topic};

@@ -4,11 +4,14 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/node/node.h"
 #include "common/meta/image.h"
+#include "common/wire/error_code.h"
 
 namespace broker {
 
@@ -22,5 +25,10 @@ UncheckedGroups find_unchecked_groups(const Node& node, const meta::Image& image
 // Logs them when the broker starts, and when that version is finalized.
 void warn_of_unchecked_groups(const Node& node, const meta::Image& before,
                               const meta::Image& after);
+
+// Configs from a link's source may name no user either. They then allow copies only from topics
+// that a link has mirrored, because the source's super users have no rights on this cluster's own.
+wire::Error check_copied_dead_letters(const Node& node, const meta::Configs& group,
+                                      std::optional<std::string_view> copied_topic);
 
 }  // namespace broker

@@ -4,9 +4,12 @@ import functools
 from pathlib import Path
 from typing import Any
 
+from gateway.test_queues import Queue
 from harness.checks import check, equal
+from harness.gateway import HttpClient, basic
 from harness.link import TIMEOUT, Link, Sites
 from harness.node import Moldau
+from harness.ports import free_port
 from harness.process import run
 from harness.suite import Suite
 from harness.wait import until
@@ -284,6 +287,33 @@ def follow_configs_of_a_queue_that_starts_here(sites: Sites) -> None:
             check("dlq.orders" not in link.here("config", "get", "group", group).out, f"{group} has followed")
 
 
+def take_the_names_of_copied_configs(sites: Sites) -> None:
+    """This cluster's own topics come into play only after the link has checked and copied the configs."""
+    port = free_port()
+    with new_source(sites) as source, SecuredLink(sites, source, "--gateway-port", str(port)) as link:
+        name = "errors.deadletterqueue.topic.name"
+        source.add_topic("orders")
+        link.at_source.run("config", "set", "group", "mail", f"{name}=dlq.mail",
+                           "errors.deadletterqueue.copy.record.enable=true")
+        link.use_scram("alice", PASSWORD)
+        link.run("create", *link.options(), "--topics", "*", "--groups", "*")
+        link.until("the copy", lambda: "dlq.mail" in link.here("config", "get", "group", "mail").out)
+        link.here("topic", "create", "dlq.mail", "-c", "errors.deadletterqueue.group.enable=true")
+        link.until("the warning", lambda: f"mail/{name}" in link.run("status", "--wide"))
+
+        link.here("topic", "create", "mine")
+        password = (Path(link.target.data) / "secrets/admin.password").read_text().strip()
+        http = HttpClient(port, basic("admin", password))
+        link.until("the gateway", lambda: http.call("POST", "/v1/topics/mine/records", "salary"))
+        queue = Queue(http, "mine", "mail")
+        queue.settle("reject", *queue.take(1, **{"from": "earliest"}))
+        link.until("the blocked dead letter",
+                   lambda: "topic mine is this cluster's own" in link.here("group", "describe", "mail").out)
+        equal(link.here("consume", "dlq.mail", "--exit-at-end").out, "", "the dead letters")
+        link.here("config", "delete", "group", "mail", "moldau.link.copied.configs")
+        link.until("the dead letter", lambda: "salary" in link.here("consume", "dlq.mail", "--exit-at-end").out)
+
+
 def run_security(suite: Suite, sites: Sites) -> None:
     sites.run(suite, "security: TLS and SCRAM into a secured cluster", mirror_with_scram)
     for name, test in {
@@ -296,5 +326,6 @@ def run_security(suite: Suite, sites: Sites) -> None:
         "ACLs follow": follow_acls,
         "the permissions of dead letters follow": follow_dead_letter_permissions,
         "the configs of a queue that starts here follow": follow_configs_of_a_queue_that_starts_here,
+        "copied configs expose no topic of this cluster": take_the_names_of_copied_configs,
     }.items():
         sites.run(suite, f"security: {name}", test, long=True)

@@ -85,6 +85,13 @@ bool has_copied_configs(const meta::Link& link, const meta::Configs& here) {
   return are_copied_from(link.source_cluster_id, here);
 }
 
+bool has_copied_dead_letters(const meta::Configs& here) {
+  const std::string ours =
+      joined_configs(here, {config::kDeadLetterTopicKey, config::kDeadLetterPrincipalKey});
+  return !ours.empty() && effective_config(stored_config_checksums(here),
+                                           config::kDeadLetterTopicKey) == config_checksum(ours);
+}
+
 meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Image& image) {
   const auto defaults = config::ShareGroupConfig::resolve({}, cluster_layers(config, image));
   return {{"share.isolation.level", "read_uncommitted"},
@@ -157,6 +164,10 @@ bool ShareConfigCopy::directs_copies() const {
 }
 
 void ShareConfigCopy::keep_dead_letters() { kept_.insert(config::kDeadLetterTopicKey); }
+
+bool ShareConfigCopy::names_local_topic() const {
+  return !has_own_dead_letters_ && !has_moved_ && has_copied_dead_letters(here_);
+}
 
 // A user gives a config back to the link by setting the source's value.
 bool ShareConfigCopy::is_followed(const Keys& keys) const {

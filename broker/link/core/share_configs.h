@@ -17,6 +17,9 @@ namespace broker {
 // Returns whether the group has configs from the link's source.
 bool has_copied_configs(const meta::Link& link, const meta::Configs& here);
 
+// Returns whether the group's dead-letter topic and its user are still as any link has set them.
+bool has_copied_dead_letters(const meta::Configs& here);
+
 // Returns this cluster's defaults for the configs that decide which jobs are delivered and given
 // up.
 meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Image& image);
@@ -39,6 +42,9 @@ class ShareConfigCopy {
   bool directs_copies() const;
   // The group reads a topic that is not the link's, whose records the source's users must not get.
   void keep_dead_letters();
+
+  // Returns whether the link has named a dead-letter topic that somebody has created here since.
+  bool names_local_topic() const;
 
   // Returns the configs of the next request, or none if there is nothing to do. An empty value
   // deletes its config. Each request is about one config or about the dead letters, so that a

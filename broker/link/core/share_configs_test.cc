@@ -192,6 +192,21 @@ TEST_F(LinkShareConfigs, ReturnWithAReversal) {
   EXPECT_EQ(follow({{"a", "2"}}), (Configs{{"a", "2"}}));
 }
 
+// Goal: dead letters count as the link's until somebody changes them or deletes the checksums.
+TEST_F(LinkShareConfigs, TellWhoHasConfiguredTheDeadLetters) {
+  follow({{"a", "1"}});
+  here[kTopic] = "dlq.mine";
+  EXPECT_FALSE(has_copied_dead_letters(here));
+  here.erase(kTopic);
+  follow({{kTopic, "dlq.a"}});
+  EXPECT_TRUE(has_copied_dead_letters(here));
+  for (const char* key : {kTopic, kUser, config::kCopiedConfigsKey}) {
+    Configs changed = here;
+    changed[key] = "other";
+    EXPECT_FALSE(has_copied_dead_letters(changed)) << key;
+  }
+}
+
 TEST_F(LinkShareConfigs, AreOnlyNamedWhileNoChecksumCanBeStored) {
   image = TestLinkImage().image;
   EXPECT_TRUE(follow({{"a", "1"}}).empty());

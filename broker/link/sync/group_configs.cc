@@ -62,6 +62,12 @@ io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name
     }
     if (done.error().retriable || !copy.on_refused(change)) break;
   }
+  if (how == ConfigSync::kAll && copy.names_local_topic()) {
+    skip(config::kDeadLetterTopicKey,
+         "The link has copied it, and the topic of that name is now this cluster's own. Check who "
+         "can read that topic, and then name another or delete " +
+             std::string(config::kCopiedConfigsKey) + ".");
+  }
   for (const std::string& key : copy.differing_keys()) {
     skip(key, theirs->values.contains(key)
                   ? "Only the source has the value " + theirs->values.at(key) + "."
