@@ -161,7 +161,7 @@ constexpr Defect kDefects[] = {
     {"link-acknowledges-before-mirrored", 1, sim::run_link},
     {"link-ignores-offset-epochs", 10, sim::run_link},
     {"link-rewinds-groups", 1, sim::run_link},
-    {"session-tells-watermark-once", 9, sim::run_link},
+    {"session-tells-watermark-once", 3, sim::run_link},
     // the ownership of the prefix
     {"tier-writes-without-lease", 7, sim::run_tiered_owners},
     {"tier-silence-means-stopped", 9, sim::run_tiered_owners},
@@ -232,7 +232,7 @@ constexpr Defect kDefects[] = {
     {"link-keeps-deleted-offsets", 15, sim::run_product},
     {"verify-passes-any-lag", 78, sim::run_product},
     {"link-acls-cover-own-groups", 17, sim::run_product},
-    {"link-ignores-share-groups", 11, sim::run_product},
+    {"link-ignores-share-groups", 14, sim::run_product},
     {"share-group-skips-added-partitions", 9, sim::run_product},
     {"redrive-sends-aborted", 6, sim::run_product},
     {"share-window-counts-finished", 3, sim::run_product},
