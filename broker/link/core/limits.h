@@ -34,6 +34,8 @@ inline constexpr std::uint32_t kMirrorFailuresUntilProblem = 5;
 inline constexpr int kComparisonAttempts = 3;
 inline constexpr std::chrono::seconds kComparisonTimeout{3};
 inline constexpr std::chrono::milliseconds kComparisonPause{100};
+// An attempt waits this long for the source's quota, which other partitions may keep using up.
+inline constexpr std::chrono::seconds kQuotaWaitMax{20};
 // It goes back by so many of a compacted source's batches to find one that it can compare.
 inline constexpr int kComparedBatchesMax = 8;
 // Stale metadata and a restored source look alike at first. They are told apart after this time.

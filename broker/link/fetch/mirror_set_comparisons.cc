@@ -19,7 +19,8 @@ meta::Loss unverified_loss(const Partition& partition, base::Offset end) {
           .message = "The mirror has continued at offset " + std::to_string(end.value()) +
                      " without comparing the batch before it with the source's, because that "
                      "cannot be read. No record is missing unless the source's disks were "
-                     "restored. Check the buckets of both clusters. The mirror withdraws this loss "
+                     "restored. Check the buckets of both clusters, and the source's quotas. The "
+                     "mirror withdraws this loss "
                      "once the batches agree. If the loss stays, run `moldau link verify`."};
 }
 
@@ -65,10 +66,12 @@ io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
     std::string message =
         "The mirror cannot compare its last batch with the source's: " + differs.error().what + ".";
     if (has_answered) {
-      message += node_.image()->level() < base::kLossLevel
-                     ? " Check the buckets. After `moldau cluster upgrade finalize`, it would go "
-                       "on meanwhile."
-                     : " Check the buckets. It goes on once it has stored an unverified loss.";
+      message +=
+          node_.image()->level() < base::kLossLevel
+              ? " Check the buckets and quotas. After `moldau cluster upgrade finalize`, it would "
+                "go "
+                "on meanwhile."
+              : " Check the buckets and quotas. It goes on once it has stored an unverified loss.";
       set_problem(item, proto::MirrorPartitionStatus::UNAVAILABLE, message);
     }
     co_return retry(at, proto::MirrorPartitionStatus::UNAVAILABLE, message);

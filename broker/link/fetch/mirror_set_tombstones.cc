@@ -150,7 +150,7 @@ io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked a
             .fetch_offset = read.from.value(),
             .partition_max_bytes = read.bytes_max});
   client::Client& side = read.is_source ? parts_.clients->source() : parts_.clients->local();
-  const base::Instant deadline = home().now() + kSourceFetchTimeout;
+  const base::Instant deadline = home().now() + kQuotaWaitMax;
   while (true) {
     auto reply = co_await side.try_call<wire::FetchResponse>(
         client::Target::broker_id(leader.leader), wire::FetchRequest(call.request),
@@ -163,8 +163,11 @@ io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked a
     const std::chrono::milliseconds throttle(kept->body.throttle_time_ms);
     if (throttle.count() <= 0 || find(asked.key, asked.turn) == items_.end())
       co_return std::unexpected(admin::missing_from_response(read.subject()));
-    if (home().now() >= deadline)
-      co_return std::unexpected(client::Error{.what = "a quota holds back " + read.subject()});
+    if (home().now() >= deadline) {
+      client::Error error{.what = "a quota holds back " + read.subject()};
+      error.code = wire::ErrorCode::kKafkaStorageError;  // A comparison is then made later.
+      co_return std::unexpected(std::move(error));
+    }
     co_await io::pause_for(home(), std::clamp(throttle, kComparisonPause, kMirrorPauseMax));
   }
 }
