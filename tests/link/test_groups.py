@@ -11,6 +11,7 @@ from harness.suite import Suite
 from harness.wait import until_equal
 from link.clients import Reader, commit, committed, write
 from link.steps import await_caught_up, await_problems, create_topic, mirror_all, run_tests, two_nodes
+from link.test_retention import losses
 
 
 def await_offset(bootstrap: str, group: str, offset: int) -> None:
@@ -105,9 +106,11 @@ def mirror_a_topic_of_a_moved_group(sites: Sites) -> None:
     link.until("the member's commit", lambda: committed(b, "billing", "first")[0][0] == 8)
     link.run("verify")
     link.run("update", "--topics", "first,later")
-    link.until("the warning", lambda: "no offset in later-0" in link.run("status", "--wide"))
+    link.until("the warning", lambda: "lacks an offset in later" in link.run("status", "--wide"))
     check("later-0 is 2 at the source and missing here" in link.run("verify", code=1), "verify does not name the offset")
     check("billing" in link.run("promote", "--yes").partition("warning")[2], "the promotion does not warn")
+    loss, = link.until("a loss", lambda: losses(sites, b))
+    check("its offsets in later" in loss["message"], loss)
     reader.stop()
     link.until("the offset", lambda: committed(b, "billing", "later")[0][0] == 2)
     link.run("verify")

@@ -284,10 +284,12 @@ TEST_F(LinkGroupHolds, NamesAMovedGroupWithoutAnOffset) {
   ours.groups["g"].state = "Stable";
   EXPECT_EQ(pass_at(20), -1);
   EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("has members here"));
+  EXPECT_EQ(std::exchange(losses, {}).at(0).application, "g");
   ours.groups["g"].state = "Empty";
   EXPECT_EQ(pass(), 20);
   ours.groups["g"].state = "Stable";
   EXPECT_EQ(pass_at(30), 20);
+  EXPECT_TRUE(losses.empty());
   EXPECT_TRUE(groups->report().skipped.empty());
 }
 

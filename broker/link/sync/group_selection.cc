@@ -46,17 +46,13 @@ bool keep_followed_topics(const meta::Link& link, const meta::Image& image, Grou
   return !offsets.is_empty();
 }
 
-// A group with members takes no offsets, so it lacks those of a topic that is mirrored later.
-std::optional<std::string> why_moved_group_may_skip(const GroupOffsets& source,
-                                                    const GroupOffsets& here) {
+std::set<std::string> topics_lacking_offsets(const GroupOffsets& source, const GroupOffsets& here) {
+  std::set<std::string> topics;
   for (const auto& [partition, offset] : source.committed) {
-    if (here.committed.contains(partition) || here.unstable.contains(partition)) continue;
-    return "It has members here and no offset in " + partition.first + "-" +
-           std::to_string(partition.second) +
-           ", where it may skip records. Stop its members until the link has copied that offset, "
-           "or exclude the group.";
+    if (!here.committed.contains(partition) && !here.unstable.contains(partition))
+      topics.insert(partition.first);
   }
-  return std::nullopt;
+  return topics;
 }
 
 }  // namespace
@@ -137,6 +133,27 @@ std::vector<GroupSync::Group> GroupSync::select(Pass& pass, const meta::Image& i
   return groups;
 }
 
+// A group with members takes no offsets, so it lacks those of a topic that is mirrored later. Only
+// a loss still says so once the members have begun to read there.
+void GroupSync::report_lacking_offsets(Pass& pass, const meta::Image& image, const Group& group,
+                                       const GroupOffsets& here) {
+  for (const std::string& name : topics_lacking_offsets(group.source, here)) {
+    pass.skip(group.status.name,
+              "It has members here, and lacks an offset in " + name +
+                  ", where it may skip records. Stop its members until the link has copied that "
+                  "offset. If it no longer reads the topic, delete the offset at the source.");
+    // After the promotion, the offset may as well have expired or been deleted here.
+    const meta::Topic* topic = image.topic(name);
+    if (topic == nullptr || !topic->is_mirror()) continue;
+    host_.record(
+        {.kind = meta::LossKind::kApplication,
+         .application = group.status.name,
+         .message = "The group had members here before the link could copy its offsets in " + name +
+                    ". If it has begun to read that topic, it may have skipped records. "
+                    "Stop it, and move it to the source's offsets with `moldau group seek`."});
+  }
+}
+
 io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
   std::vector<Group*> read;
   std::vector<admin::ListedGroup> asked;
@@ -170,9 +187,7 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
     Group& group = *read[i];
     if (!offsets[i]) pass.on_local_error(offsets[i].error());
     if (group.status.has_moved) {
-      if (auto why =
-              offsets[i] ? why_moved_group_may_skip(group.source, *offsets[i]) : std::nullopt)
-        pass.skip(group.status.name, std::move(*why));
+      if (offsets[i]) report_lacking_offsets(pass, *image, group, *offsets[i]);
       continue;
     }
     // A group that has offsets and was not listed may have had members.

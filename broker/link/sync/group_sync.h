@@ -117,6 +117,8 @@ class GroupSync {
                             std::vector<admin::ListedGroup> listed,
                             std::vector<client::Try<GroupOffsets>> offsets);
   io::Task<void> read_local(Pass& pass, std::vector<Group>& groups);
+  void report_lacking_offsets(Pass& pass, const meta::Image& image, const Group& group,
+                              const GroupOffsets& here);
   io::Task<client::Try<Limits>> read_limits(Pass& pass, const std::vector<Group>& groups);
   io::Task<void> read_ended_epochs(Pass& pass, meta::ImagePtr image, const TopicListing* source,
                                    const std::vector<Group>& groups, Limits& limits);

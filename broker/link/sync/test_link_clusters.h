@@ -217,6 +217,7 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   client::Client& local() override { return local_; }
   const config::BrokerConfig& config() const override { return config_; }
   meta::ImagePtr image_for(const meta::Link&) const override { return here.image; }
+  void record(meta::Loss loss) override { losses.push_back(std::move(loss)); }
   io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) override {
     submitted.push_back(std::move(request));
     if (is_cut_off) co_return std::unexpected(client::Error{.what = "no controller answers"});
@@ -235,6 +236,7 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   TestLinkImage here;
   std::shared_ptr<config::SecurityConfig> security = std::make_shared<config::SecurityConfig>();
   std::vector<proto::SyncLinkRequest> submitted;
+  std::vector<meta::Loss> losses;
   bool is_cut_off = false;
   std::int64_t controller_offset = -1;
 
