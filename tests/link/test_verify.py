@@ -129,7 +129,7 @@ def verify_an_early_reversal(sites: Sites) -> None:
     mirror_all(sites, a, b).await_same_logs(a, ["orders"])
     back = sites.link(a, "back")
     back.run("reverse", "--source", b, "--yes")
-    back.run("status", "--wait", code=1)
+    back.run("pause")
     equal([each["name"] for each in back.json("verify", code=1)["differences"]], ["orders"], "the differences")
 
 

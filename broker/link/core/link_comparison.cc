@@ -91,11 +91,14 @@ bool is_compared_topic(const meta::Link& link, const meta::Image& image, std::st
                        const ListedTopic* source, const SourceMirrors& source_mirrors) {
   if (is_topic_of(link, image.topic(name))) return true;
   if (source == nullptr) return false;
-  // With links in both directions, the source has mirrors of this cluster's topics.
+  // With links in both directions, the source has mirrors of this cluster's topics. They are a
+  // difference only if the link has nothing else, as after a reversal that came too early.
   const auto there = source_mirrors.find(name);
   if (there != source_mirrors.end() && !there->second.mirror.is_promoted() &&
       there->second.source_cluster_id == image.cluster_id().to_string()) {
-    return false;
+    for (const auto& [other, topic] : image.topics()) {
+      if (is_topic_of(link, topic.get())) return false;
+    }
   }
   return plan_topic(link, image, *source, source_mirrors).action != TopicPlan::Action::kIgnore;
 }

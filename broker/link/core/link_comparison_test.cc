@@ -167,8 +167,9 @@ TEST(LinkComparison, ComparesTopics) {
   const ListedTopic other = listed("other", 1);
   const ListedTopic own = listed("own", 2);
   EXPECT_FALSE(is_compared_topic(link, *image, "other", &other, {}));
-  EXPECT_FALSE(is_compared_topic(link, *image, "own", &own,
-                                 {{"own", {{}, image->cluster_id().to_string()}}}));
+  const SourceMirrors mirrors{{"own", {{}, image->cluster_id().to_string()}}};
+  EXPECT_FALSE(is_compared_topic(link, *image, "own", &own, mirrors));
+  EXPECT_TRUE(is_compared_topic({.name = "empty", .topics = {"*"}}, *image, "own", &own, mirrors));
 }
 
 }  // namespace

@@ -178,12 +178,6 @@ void add_stopped_partitions(LinkCalls& calls, const proto::VerifyLinkRequest& re
   if (const auto names = skipped_names(link, "group-config"); !names.empty())
     verified.context.remark("warning: the link has skipped the group configs " +
                             quoted_names(names));
-  // Topics that the source mirrors from here are no difference, as long as others were compared.
-  if (verified.topics == 0 && verified.differences.empty()) {
-    for (const auto& name :
-         skipped_topics(link, {request.topics().begin(), request.topics().end()}))
-      verified.differs("topic", name, "The link skips it, and no other topic was compared.");
-  }
   for (const admin::MirrorTopic& topic : link.topics()) {
     const bool is_selected =
         request.topics().empty() || meta::matches_any(request.topics(), topic.name());
