@@ -196,7 +196,8 @@ wire::Error DeadLetterWriter::Delivery::authorize(const config::Overrides& group
                                                   bool creates_topic) {
   const auto check = [&](std::string_view key, const DeadLetterAccess& access) {
     const auto user = DeadLetterPrincipal::of(group, key);
-    if (!user) return check_copied_dead_letters(node_, group, access.copied_topic);
+    wire::Error error = check_copied_dead_letters(node_, group, access.copied_topic);
+    if (!user || error.code != ErrorCode::kNone) return error;
     return user->check(node_.access_control->permissions_of(user->principal, user->host), access);
   };
   const DeadLetterAccess writing{.topic = topic_, .creates_topic = creates_topic};

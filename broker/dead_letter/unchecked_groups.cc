@@ -42,17 +42,14 @@ void warn_of_unchecked_groups(const Node& node, const meta::Image& before,
 
 wire::Error check_copied_dead_letters(const Node& node, const meta::Configs& group,
                                       std::optional<std::string_view> copied_topic) {
-  if (!copied_topic || DeadLetterPrincipal::of(group) || !node.config.security->has_authorizer ||
-      !has_copied_dead_letters(group))
-    return {};
-  const meta::ImagePtr image = node.image();
-  if (const meta::Topic* topic = image->topic(*copied_topic); topic != nullptr && topic->mirror)
+  if (!copied_topic || !node.config.security->has_authorizer ||
+      !would_expose_to_source(*node.image(), group, *copied_topic))
     return {};
   return {wire::ErrorCode::kTopicAuthorizationFailed,
           "a cluster link has configured the dead letters, and topic " +
               std::string(*copied_topic) +
-              " is this cluster's own. Check who can read the dead-letter topic, and then delete "
-              "the group's config " +
+              " is this cluster's own. Check who can read the dead-letter topic, and then have a "
+              "super user delete the group's config " +
               config::kCopiedConfigsKey};
 }
 

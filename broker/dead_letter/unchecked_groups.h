@@ -26,8 +26,8 @@ UncheckedGroups find_unchecked_groups(const Node& node, const meta::Image& image
 void warn_of_unchecked_groups(const Node& node, const meta::Image& before,
                               const meta::Image& after);
 
-// Configs from a link's source may name no user either. They then allow copies only from topics
-// that a link has mirrored, because the source's super users have no rights on this cluster's own.
+// Nobody here has reviewed configs that a link has copied either, and the source may have named any
+// user in them. So they allow copies only of that source's topics.
 wire::Error check_copied_dead_letters(const Node& node, const meta::Configs& group,
                                       std::optional<std::string_view> copied_topic);
 

@@ -18,6 +18,9 @@ namespace {
 
 // The checksum of the source's cluster ID keeps two links from undoing each other's changes.
 constexpr const char* kSourceChecksumName = "source";
+// This is the checksum of the name of the link that has last changed the dead letters. A reversal
+// that finds them unchanged stores none.
+constexpr const char* kLinkChecksumName = "link";
 // This entry is stored among the checksums once the group has moved to this cluster.
 constexpr const char* kMovedFlagName = "moved";
 
@@ -69,6 +72,7 @@ std::set<std::string> config_keys_of(const meta::Configs& a, const meta::Configs
   for (const auto& [key, value] : b) keys.insert(key);
   keys.erase(config::kCopiedConfigsKey);
   keys.erase(kSourceChecksumName);
+  keys.erase(kLinkChecksumName);
   keys.erase(kMovedFlagName);
   return keys;
 }
@@ -79,17 +83,39 @@ bool are_copied_from(const std::string& cluster_id, const meta::Configs& configs
              config_checksum(cluster_id);
 }
 
+// Returns whether the dead-letter topic and its user are still as a link has set them.
+bool has_copied_dead_letters(const meta::Configs& here) {
+  const meta::Configs checksums = stored_config_checksums(here);
+  const std::string ours =
+      joined_configs(here, {config::kDeadLetterTopicKey, config::kDeadLetterPrincipalKey});
+  return !ours.empty() && checksums.contains(kLinkChecksumName) &&
+         effective_config(checksums, config::kDeadLetterTopicKey) == config_checksum(ours);
+}
+
 }  // namespace
 
 bool has_copied_configs(const meta::Link& link, const meta::Configs& here) {
   return are_copied_from(link.source_cluster_id, here);
 }
 
-bool has_copied_dead_letters(const meta::Configs& here) {
-  const std::string ours =
-      joined_configs(here, {config::kDeadLetterTopicKey, config::kDeadLetterPrincipalKey});
-  return !ours.empty() && effective_config(stored_config_checksums(here),
-                                           config::kDeadLetterTopicKey) == config_checksum(ours);
+bool would_expose_to_source(const meta::Image& image, const meta::Configs& here,
+                            std::string_view topic) {
+  if (!has_copied_dead_letters(here)) return false;
+  const auto link_of = [&](std::string_view name) {
+    const meta::Topic* found = image.topic(name);
+    return found != nullptr && found->mirror ? found->mirror->link : "";
+  };
+  const std::string letters_link = link_of(effective_config(here, config::kDeadLetterTopicKey));
+  const std::string topic_link = link_of(topic);
+  bool is_linked = false;
+  for (const auto& [name, link] : *image.links()) {
+    if (!has_copied_configs(link, here)) continue;
+    if (name == topic_link) return false;
+    is_linked = true;
+  }
+  if (topic_link.empty()) return is_linked || !letters_link.empty();
+  return (is_linked || !letters_link.empty()) && topic_link != letters_link &&
+         config_checksum(topic_link) != stored_config_checksums(here).at(kLinkChecksumName);
 }
 
 meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Image& image) {
@@ -102,6 +128,7 @@ meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Ima
 ShareConfigCopy::ShareConfigCopy(const meta::Link& link, const meta::Image& image,
                                  SourceShareConfigs source, meta::Configs here)
     : source_checksum_(config_checksum(link.source_cluster_id)),
+      link_checksum_(config_checksum(link.name)),
       source_(std::move(source.values)),
       default_keys_(std::move(source.default_keys)),
       wanted_(source_),
@@ -194,7 +221,12 @@ meta::Configs ShareConfigCopy::change_of(const std::vector<Keys>& all) const {
   for (const Keys& keys : all) {
     for (const std::string& key : keys) change[key] = effective_config(wanted_, key);
     checksums[keys.front()] = config_checksum(joined_configs(wanted_, keys));
+    if (is_dead_letter_key(keys.front()) &&
+        joined_configs(wanted_, keys) != joined_configs(here_, keys))
+      checksums[kLinkChecksumName] = link_checksum_;
   }
+  if (effective_config(checksums, config::kDeadLetterTopicKey).empty())
+    checksums.erase(kLinkChecksumName);
   std::vector<std::string> entries;
   for (const auto& [name, checksum] : checksums) {
     if (!checksum.empty()) entries.push_back(name + ":" + checksum);

@@ -7,6 +7,7 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/config/broker_config.h"
@@ -17,8 +18,10 @@ namespace broker {
 // Returns whether the group has configs from the link's source.
 bool has_copied_configs(const meta::Link& link, const meta::Configs& here);
 
-// Returns whether the group's dead-letter topic and its user are still as any link has set them.
-bool has_copied_dead_letters(const meta::Configs& here);
+// Returns whether a link's source has configured the group's dead letters, and `topic` is not from
+// that source. It is false once neither the link nor the dead-letter topic shows that origin.
+bool would_expose_to_source(const meta::Image& image, const meta::Configs& here,
+                            std::string_view topic);
 
 // Returns this cluster's defaults for the configs that decide which jobs are delivered and given
 // up.
@@ -67,6 +70,7 @@ class ShareConfigCopy {
   meta::Configs dead_letter_change() const;
 
   std::string source_checksum_;
+  std::string link_checksum_;
   meta::Configs source_;
   std::set<std::string> default_keys_;
   meta::Configs wanted_;  // These are the source's, without those that cannot be copied.

@@ -192,19 +192,37 @@ TEST_F(LinkShareConfigs, ReturnWithAReversal) {
   EXPECT_EQ(follow({{"a", "2"}}), (Configs{{"a", "2"}}));
 }
 
-// Goal: dead letters count as the link's until somebody changes them or deletes the checksums.
-TEST_F(LinkShareConfigs, TellWhoHasConfiguredTheDeadLetters) {
-  follow({{"a", "1"}});
-  here[kTopic] = "dlq.mine";
-  EXPECT_FALSE(has_copied_dead_letters(here));
-  here.erase(kTopic);
+// Goal: copied dead letters take only their source's records, until somebody here adopts them.
+TEST_F(LinkShareConfigs, ExposeNoOtherTopic) {
+  meta::Mirror unrelated = mirror("migrated", meta::MirrorState::kPromoted);
+  unrelated.link = "deleted";
+  add_topic("migrated", unrelated);
+  add_topic("jobs", mirror("jobs"));
+  add_topic("dlq.a", mirror("dlq.a"));
+  add_topic("own");
   follow({{kTopic, "dlq.a"}});
-  EXPECT_TRUE(has_copied_dead_letters(here));
+  EXPECT_FALSE(would_expose_to_source(*image, here, "jobs"));
+  EXPECT_TRUE(would_expose_to_source(*image, here, "own"));
+  EXPECT_TRUE(would_expose_to_source(*image, here, "migrated"));
   for (const char* key : {kTopic, kUser, config::kCopiedConfigsKey}) {
     Configs changed = here;
     changed[key] = "other";
-    EXPECT_FALSE(has_copied_dead_letters(changed)) << key;
+    EXPECT_FALSE(would_expose_to_source(*image, changed, "own")) << key;
   }
+}
+
+// Goal: a former primary's dead letters stay its own when a reversal finds them unchanged.
+TEST_F(LinkShareConfigs, KeepOwnDeadLettersInAReversal) {
+  const Configs original{{kTopic, "dlq.a"}, {kCopies, "true"}};
+  add_topic("dlq.a", mirror("dlq.a"));
+  link.source_cluster_id = image->cluster_id().to_string();
+  follow(original);
+  const Configs standby = std::exchange(here, original);
+  link.source_cluster_id = "source";
+  link.reverse = true;
+  follow(standby);
+  EXPECT_TRUE(has_copied_configs(link, here));
+  EXPECT_FALSE(would_expose_to_source(*image, here, "own"));
 }
 
 TEST_F(LinkShareConfigs, AreOnlyNamedWhileNoChecksumCanBeStored) {
