@@ -142,9 +142,10 @@ void GroupSync::report_lacking_offsets(Pass& pass, const meta::Image& image, con
               "It has members here, and lacks an offset in " + name +
                   ", where it may skip records. Stop its members until the link has copied that "
                   "offset. If it no longer reads the topic, delete the offset at the source.");
-    // After the promotion, the offset may as well have expired or been deleted here.
+    // After the promotion, the offset may as well have expired or been deleted here. A reversal
+    // waits for the members, which may be left over from the failover.
     const meta::Topic* topic = image.topic(name);
-    if (topic == nullptr || !topic->is_mirror()) continue;
+    if (topic == nullptr || !topic->is_mirror() || pass.link.reverse) continue;
     host_.record(
         {.kind = meta::LossKind::kApplication,
          .application = group.status.name,
