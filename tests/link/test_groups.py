@@ -107,7 +107,7 @@ def mirror_a_topic_of_a_moved_group(sites: Sites) -> None:
     link.run("verify")
     link.run("update", "--topics", "first,later")
     link.until("the warning", lambda: "lacks an offset in later" in link.run("status", "--wide"))
-    check("later-0 is 2 at the source and missing here" in link.run("verify", code=1), "verify does not name the offset")
+    check("later-0 is 2 at the source and missing here" in link.run("verify", code=1), "the offset is not named")
     check("billing" in link.run("promote", "--yes").partition("warning")[2], "the promotion does not warn")
     loss, = link.until("a loss", lambda: losses(sites, b))
     check("its offsets in later" in loss["message"], loss)
