@@ -197,6 +197,9 @@ class Reader(Client):
                 self.records.append(record_of(message))
 
     def finish(self) -> None:
+        # While it closes, librdkafka commits behind each transaction marker that it has prefetched, although it never
+        # returns the records before them. A pause discards both.
+        self.consumer.pause(self.consumer.assignment())
         self.consumer.close()
 
 
