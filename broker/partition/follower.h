@@ -17,9 +17,10 @@ namespace broker {
 // Where a follower goes on.
 struct FollowState {
   bool following = false;
-  bool throttled = false;  // what it copies counts against the follower's throttle
-  bool full = false;       // its disk is full: it fetches only to learn the log start offset
-  bool has_gap = false;    // It has lost a segment, and so is not in sync.
+  bool throttled = false;        // what it copies counts against the follower's throttle
+  bool full = false;             // its disk is full: it fetches only to learn the log start offset
+  bool wants_one_batch = false;  // It only compares the epochs, and will not append the answer.
+  bool has_gap = false;          // It has lost a segment, and so is not in sync.
   base::BrokerId leader{-1};
   base::LeaderEpoch leader_epoch;
   // The end of what this replica holds: durably under moldau.durability=fsync. Behind `end`, it

@@ -101,7 +101,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     std::int64_t fetch_offset = -1;
     std::int32_t last_fetched_epoch = -1;
     std::int64_t log_start = -1;
-    bool full = false;
+    bool wants_one_batch = false;
     bool has_gap = false;
     CopyTerms terms;
     std::int64_t epoch_end = -1;

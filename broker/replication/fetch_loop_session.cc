@@ -109,7 +109,7 @@ std::optional<FetchLoop::Sent> FetchLoop::position(Items::iterator at) {
       .fetch_offset = state.end.value(),
       .last_fetched_epoch = state.last_fetched_epoch.value_or(base::LeaderEpoch(-1)).value(),
       .log_start = options_.source ? -1 : state.log_start.value(),
-      .full = state.full,
+      .wants_one_batch = state.full || state.wants_one_batch,
       .has_gap = state.has_gap,
       .terms = state.terms,
       .epoch_end = state.epoch_end.end.value(),
@@ -147,7 +147,7 @@ void FetchLoop::add_changed(wire::FetchRequest& request) {
     out.fetch_offset = now->fetch_offset;
     out.last_fetched_epoch = now->last_fetched_epoch;
     out.log_start_offset = now->log_start;
-    out.partition_max_bytes = now->full ? 1 : options_.partition_bytes_max;
+    out.partition_max_bytes = now->wants_one_batch ? 1 : options_.partition_bytes_max;
     if (options_.source) continue;
     out.moldau_generation = now->terms.generation;
     out.moldau_stamp = now->terms.stamp;

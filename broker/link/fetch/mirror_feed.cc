@@ -46,8 +46,7 @@ FollowState MirrorFeed::follow_state() {
   state.leader = options_.source_leader;
   state.leader_epoch = options_.source_leader_epoch;
   state.throttled = options_.is_throttled;
-  // The first answer only shows whether the epochs agree, so it asks for as little as a full disk.
-  if (awaits_comparison() && !has_agreed()) state.full = true;
+  state.wants_one_batch = awaits_comparison() && !has_agreed();
   if (looks_back_) state.fetch_offset = state.end = state.end - 1;
   if (MUTANT("link-ignores-divergence")) state.last_fetched_epoch.reset();
   return state;

@@ -24,6 +24,12 @@ meta::Loss unverified_loss(const Partition& partition, base::Offset end) {
                      "once the batches agree. If the loss stays, run `moldau link verify`."};
 }
 
+// The source answers, but a bucket or a quota keeps the batch from being read.
+bool is_batch_withheld(const client::Error& error) {
+  return error.code == wire::ErrorCode::kKafkaStorageError ||
+         error.code == wire::ErrorCode::kThrottlingQuotaExceeded;
+}
+
 }  // namespace
 
 MirrorFeed::Comparison MirrorSet::comparison_for(Items::iterator at) {
@@ -59,7 +65,7 @@ io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
   if (at == items_.end()) co_return;
   step_soon();
   Item& item = at->second;
-  const bool has_answered = differs || differs.error().code == wire::ErrorCode::kKafkaStorageError;
+  const bool has_answered = differs || is_batch_withheld(differs.error());
   if (has_answered && differs.value_or(std::nullopt).value_or(is_suspect))
     co_return on_reused_epoch(at);
   if (!differs && !(has_answered && may_continue_unverified(at, end))) {
@@ -69,8 +75,7 @@ io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
       message +=
           node_.image()->level() < base::kLossLevel
               ? " Check the buckets and quotas. After `moldau cluster upgrade finalize`, it would "
-                "go "
-                "on meanwhile."
+                "go on meanwhile."
               : " Check the buckets and quotas. It goes on once it has stored an unverified loss.";
       set_problem(item, proto::MirrorPartitionStatus::UNAVAILABLE, message);
     }
@@ -110,9 +115,7 @@ io::Task<void> MirrorSet::compare_idle() {
     for (int attempt = 0; attempt < kComparisonAttempts; ++attempt) {
       const Difference differs = co_await differs_before(asked, end);
       at = find(asked.key, asked.turn);
-      if (at == items_.end() ||
-          (!differs && differs.error().code != wire::ErrorCode::kKafkaStorageError))
-        break;
+      if (at == items_.end() || (!differs && !is_batch_withheld(differs.error()))) break;
       if (!differs && !may_continue_unverified(at, end)) continue;
       if (differs && *differs == true) {
         on_reused_epoch(at);

@@ -165,7 +165,7 @@ io::Task<client::Try<MirrorSet::CheckAnswer>> MirrorSet::fetch_for_check(Asked a
       co_return std::unexpected(admin::missing_from_response(read.subject()));
     if (home().now() >= deadline) {
       client::Error error{.what = "a quota holds back " + read.subject()};
-      error.code = wire::ErrorCode::kKafkaStorageError;  // A comparison is then made later.
+      error.code = wire::ErrorCode::kThrottlingQuotaExceeded;
       co_return std::unexpected(std::move(error));
     }
     co_await io::pause_for(home(), std::clamp(throttle, kComparisonPause, kMirrorPauseMax));

@@ -87,8 +87,9 @@ std::optional<std::string> MirrorStates::why_unverified(const meta::Topic& topic
         loss->is_acknowledged)
       continue;
     return "A batch of partition " + std::to_string(loss->partition) +
-           " could not be compared with the source's, because a bucket is down or the batch was "
-           "deleted since. If the source's disks were not restored, run `moldau loss acknowledge " +
+           " could not be compared with the source's, because a bucket is down, the source's "
+           "quota is used up or the batch was deleted since. If the source's disks were not "
+           "restored, run `moldau loss acknowledge " +
            std::to_string(id) + "`.";
   }
   return std::nullopt;
