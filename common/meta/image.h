@@ -119,6 +119,8 @@ struct Topic {
   Configs configs;
   std::optional<Mirror> mirror;  // It stays after the promotion.
   TopicTier tier;
+  // These are the sources of its promoted mirrors, as topic_origins.h describes.
+  std::vector<std::uint32_t> origins;
   friend bool operator==(const Topic&, const Topic&) = default;
 
   // Returns whether only a cluster link may write the topic.

@@ -4,9 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/level.h"
 #include "common/meta/access.h"
 #include "common/meta/link.h"
 #include "common/meta/records.h"
+#include "common/meta/topic_origins.h"
 
 namespace meta {
 
@@ -129,7 +131,10 @@ ApplyResult<void> Builder::apply_mirror(const proto::MirrorRecord& record) {
   const base::Uuid id = from_proto(record.topic_id());
   Topic* topic = change_topic(id);
   if (topic == nullptr) return misfit("a record makes a mirror of unknown topic " + id.to_string());
-  topic->mirror = mirror_of(record);
+  Mirror mirror = mirror_of(record);
+  if (mirror.is_promoted() && next_->level() >= base::kLossLevel)
+    topic->origins = origins_of(*topic, *next_);
+  topic->mirror = std::move(mirror);
   return {};
 }
 

@@ -29,6 +29,7 @@ void put_topic(const Topic& topic, proto::Snapshot& out) {
   to_proto(topic.id, record->mutable_topic_id());
   record->set_restored_epoch(topic.tier.restored_epoch.value());
   record->set_tier_epoch(topic.tier.epoch);
+  record->mutable_origins()->Add(topic.origins.begin(), topic.origins.end());
   std::int32_t index = 0;
   for (const Partition& each : topic.partitions) {
     auto* partition = out.add_records()->mutable_partition();
@@ -65,6 +66,7 @@ ApplyResult<void> Builder::apply_topic(const proto::TopicRecord& record) {
   topic->id = id;
   topic->is_internal = is_internal_topic(record.name());
   topic->tier = {base::LeaderEpoch(record.restored_epoch()), record.tier_epoch()};
+  topic->origins.assign(record.origins().begin(), record.origins().end());
   topics_[id] = topic;
   next_->topics_.set(topic->name, topic);
   next_->topics_by_id_.set(id, topic);

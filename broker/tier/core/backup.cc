@@ -15,6 +15,7 @@
 #include "common/meta/apply.h"
 #include "common/meta/tier/bucket.h"
 #include "common/meta/tier/loss.h"
+#include "common/meta/topic_origins.h"
 #include "common/record/compress.h"
 
 namespace broker::tier {
@@ -35,7 +36,8 @@ std::uint32_t backup_checksum(char version, std::string_view frame) {
   return base::crc32c(base::as_bytes(frame), base::crc32c(base::as_bytes({&version, 1})));
 }
 
-void back_up_topic(const meta::Topic& topic, proto::BackupMetadata::Topic& out) {
+void back_up_topic(const meta::Topic& topic, const meta::Image& image,
+                   proto::BackupMetadata::Topic& out) {
   out.set_name(topic.name);
   meta::to_proto(topic.id, out.mutable_topic_id());
   out.set_partitions(static_cast<std::int32_t>(topic.partitions.size()));
@@ -45,6 +47,9 @@ void back_up_topic(const meta::Topic& topic, proto::BackupMetadata::Topic& out) 
         static_cast<std::int32_t>(partition.replicas.size() - partition.removing.size());
     out.set_replication_factor(std::max(out.replication_factor(), replicas));
     out.set_leader_epoch(std::max(out.leader_epoch(), partition.leader_epoch.value()));
+  }
+  if (image.level() >= base::kLossLevel && !MUTANT("tier-backup-forgets-origins")) {
+    for (const std::uint32_t origin : meta::origins_of(topic, image)) out.add_origins(origin);
   }
   for (const auto& [key, value] : topic.configs) {
     // These name brokers, which the new cluster does not have.
@@ -151,7 +156,7 @@ proto::Backup backup_of(const meta::Image& image) {
   for (const auto& [name, configs] : image.client_metrics_subscriptions())
     back_up_configs(proto::CONFIG_RESOURCE_CLIENT_METRICS, name, *configs, metadata);
   for (const auto& [name, topic] : image.topics()) {
-    if (!topic->is_internal) back_up_topic(*topic, *metadata.add_topics());
+    if (!topic->is_internal) back_up_topic(*topic, image, *metadata.add_topics());
   }
   for (const auto& [id, loss] : image.losses()) {
     if (!loss->is_acknowledged) *backup.add_losses() = meta::record_of(*loss);

@@ -11,6 +11,7 @@
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
 #include "common/meta/tier/bucket.h"
+#include "common/meta/topic_origins.h"
 #include "controller/cluster/brokers/broker_epoch.h"
 #include "controller/cluster/brokers/producer_id_allocator.h"
 #include "controller/cluster/capacity.h"
@@ -107,6 +108,9 @@ Verdict<void> restore_topic(const proto::BackupMetadata::Topic& topic, const met
   auto* record = out.emplace_back().mutable_topic();
   record->set_name(topic.name());
   *record->mutable_topic_id() = topic.topic_id();
+  if (image.level() >= base::kLossLevel &&
+      std::cmp_less_equal(topic.origins_size(), meta::kTopicOriginsMax))
+    *record->mutable_origins() = topic.origins();
   if (meta::enables_tiering(configs) && !MUTANT("tier-restored-topic-is-not-marked"))
     record->set_restored_epoch(epoch);
   std::int32_t index = 0;
