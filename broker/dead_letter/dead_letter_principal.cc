@@ -1,5 +1,6 @@
 #include "broker/dead_letter/dead_letter_principal.h"
 
+#include "broker/link/core/share_configs.h"
 #include "common/auth/acl.h"
 
 namespace broker {
@@ -44,6 +45,16 @@ wire::Error DeadLetterPrincipal::check(const auth::Permissions& permissions,
     return denial("Create on it");
   }
   return {};
+}
+
+wire::Error check_copied_dead_letters(const meta::Image& image, const meta::Configs& group,
+                                      std::string_view copied_topic) {
+  if (!would_expose_to_source(image, group, copied_topic)) return {};
+  return {wire::ErrorCode::kTopicAuthorizationFailed,
+          "a cluster link has configured the dead letters, and topic " + std::string(copied_topic) +
+              " may not come from the same cluster. Check who can read the dead-letter topic, and "
+              "then have a super user delete the group's config " +
+              config::kCopiedConfigsKey};
 }
 
 }  // namespace broker

@@ -10,6 +10,7 @@
 #include "common/auth/permissions.h"
 #include "common/config/def.h"
 #include "common/config/share_group_config.h"
+#include "common/meta/image.h"
 #include "common/wire/error_code.h"
 
 namespace broker {
@@ -33,5 +34,10 @@ struct DeadLetterPrincipal {
   // The error names the missing permission.
   wire::Error check(const auth::Permissions& permissions, const DeadLetterAccess& access) const;
 };
+
+// A link's source may have named any user in the configs that the link has copied. So on a cluster
+// with an authorizer, they allow copies only of that source's topics.
+wire::Error check_copied_dead_letters(const meta::Image& image, const meta::Configs& group,
+                                      std::string_view copied_topic);
 
 }  // namespace broker

@@ -10,7 +10,6 @@
 #include "broker/access/access_control.h"
 #include "broker/dead_letter/dead_letter_batch.h"
 #include "broker/dead_letter/dead_letter_principal.h"
-#include "broker/dead_letter/unchecked_groups.h"
 #include "broker/hosting/hosting.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/membership/controller_client.h"
@@ -19,6 +18,7 @@
 #include "broker/replication/broker_peers.h"
 #include "broker/tier/read/tiered_reader.h"
 #include "common/base/check.h"
+#include "common/config/security_config.h"
 #include "common/config/share_group_config.h"
 #include "common/config/topic_config.h"
 #include "common/config/unthrottled.h"
@@ -196,15 +196,15 @@ wire::Error DeadLetterWriter::Delivery::authorize(const config::Overrides& group
                                                   bool creates_topic) {
   const auto check = [&](std::string_view key, const DeadLetterAccess& access) {
     const auto user = DeadLetterPrincipal::of(group, key);
-    wire::Error error = check_copied_dead_letters(node_, group, access.copied_topic);
-    if (!user || error.code != ErrorCode::kNone) return error;
+    if (!user) return wire::Error();
     return user->check(node_.access_control->permissions_of(user->principal, user->host), access);
   };
-  const DeadLetterAccess writing{.topic = topic_, .creates_topic = creates_topic};
   const DeadLetterAccess copying{.topic = topic_, .copied_topic = order_->source->topic()};
-  const wire::Error denial = check(config::kDeadLetterPrincipalKey, copying);
+  wire::Error denial = check_copied_dead_letters(*node_.image(), group, order_->source->topic());
+  if (denial.code == ErrorCode::kNone || !node_.config.security->has_authorizer)
+    denial = check(config::kDeadLetterPrincipalKey, copying);
   may_read_ = denial.code == ErrorCode::kNone;
-  wire::Error error = check(config::kDeadLetterPrincipalKey, writing);
+  wire::Error error = check(config::kDeadLetterPrincipalKey, {topic_, creates_topic});
   if (error.code != ErrorCode::kNone || !wants_copies_) return error;
   return may_read_ ? check(config::kCopyPrincipalKey, copying) : denial;
 }

@@ -1,7 +1,6 @@
 #include "broker/dead_letter/unchecked_groups.h"
 
 #include "broker/dead_letter/dead_letter_principal.h"
-#include "broker/link/core/share_configs.h"
 #include "common/base/level.h"
 #include "common/config/security_config.h"
 
@@ -38,19 +37,6 @@ void warn_of_unchecked_groups(const Node& node, const meta::Image& before,
                     {"hint", "check who can read its dead-letter topic, and then set " +
                                  std::string(config::kDeadLetterPrincipalKey)}});
   }
-}
-
-wire::Error check_copied_dead_letters(const Node& node, const meta::Configs& group,
-                                      std::optional<std::string_view> copied_topic) {
-  if (!copied_topic || !node.config.security->has_authorizer ||
-      !would_expose_to_source(*node.image(), group, *copied_topic))
-    return {};
-  return {wire::ErrorCode::kTopicAuthorizationFailed,
-          "a cluster link has configured the dead letters, and topic " +
-              std::string(*copied_topic) +
-              " is this cluster's own. Check who can read the dead-letter topic, and then have a "
-              "super user delete the group's config " +
-              config::kCopiedConfigsKey};
 }
 
 }  // namespace broker

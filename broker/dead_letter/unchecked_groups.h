@@ -4,14 +4,11 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "broker/node/node.h"
 #include "common/meta/image.h"
-#include "common/wire/error_code.h"
 
 namespace broker {
 
@@ -25,10 +22,5 @@ UncheckedGroups find_unchecked_groups(const Node& node, const meta::Image& image
 // Logs them when the broker starts, and when that version is finalized.
 void warn_of_unchecked_groups(const Node& node, const meta::Image& before,
                               const meta::Image& after);
-
-// Nobody here has reviewed configs that a link has copied either, and the source may have named any
-// user in them. So they allow copies only of that source's topics.
-wire::Error check_copied_dead_letters(const Node& node, const meta::Configs& group,
-                                      std::optional<std::string_view> copied_topic);
 
 }  // namespace broker

@@ -301,6 +301,8 @@ def take_the_names_of_copied_configs(sites: Sites) -> None:
         link.here("topic", "create", "dlq.mail", "-c", "errors.deadletterqueue.group.enable=true")
         link.until("the warning", lambda: f"mail/{name}" in link.run("status", "--wide"))
 
+        link.run("promote", "--yes")
+        link.run("delete", "--yes")
         link.here("topic", "create", "mine")
         password = (Path(link.target.data) / "secrets/admin.password").read_text().strip()
         http = HttpClient(port, basic("admin", password))
@@ -308,7 +310,7 @@ def take_the_names_of_copied_configs(sites: Sites) -> None:
         queue = Queue(http, "mine", "mail")
         queue.settle("reject", *queue.take(1, **{"from": "earliest"}))
         link.until("the blocked dead letter",
-                   lambda: "topic mine is this cluster's own" in link.here("group", "describe", "mail").out)
+                   lambda: "topic mine may not come from" in link.here("group", "describe", "mail").out)
         equal(link.here("consume", "dlq.mail", "--exit-at-end").out, "", "the dead letters")
         link.here("config", "delete", "group", "mail", "moldau.link.copied.configs")
         link.until("the dead letter", lambda: "salary" in link.here("consume", "dlq.mail", "--exit-at-end").out)

@@ -12,15 +12,19 @@
 #include "common/base/text.h"
 #include "common/config/share_group_config.h"
 #include "common/meta/link_pattern.h"
+#include "common/meta/topic_origins.h"
 
 namespace broker {
 namespace {
 
 // The checksum of the source's cluster ID keeps two links from undoing each other's changes.
 constexpr const char* kSourceChecksumName = "source";
-// This is the checksum of the name of the link that has last changed the dead letters. A reversal
-// that finds them unchanged stores none.
-constexpr const char* kLinkChecksumName = "link";
+// This entry says where the dead letters were configured. It has the checksum of their topic and
+// user, a slash, and the origin. It stays until a link changes them, also under another source.
+constexpr const char* kOriginEntryName = "link";
+// No topic has this origin. The source had itself copied the dead letters from a third cluster, and
+// does not tell which of its topics came from there.
+constexpr std::string_view kIndirectOrigin = "indirect";
 // This entry is stored among the checksums once the group has moved to this cluster.
 constexpr const char* kMovedFlagName = "moved";
 
@@ -72,7 +76,7 @@ std::set<std::string> config_keys_of(const meta::Configs& a, const meta::Configs
   for (const auto& [key, value] : b) keys.insert(key);
   keys.erase(config::kCopiedConfigsKey);
   keys.erase(kSourceChecksumName);
-  keys.erase(kLinkChecksumName);
+  keys.erase(kOriginEntryName);
   keys.erase(kMovedFlagName);
   return keys;
 }
@@ -83,13 +87,25 @@ bool are_copied_from(const std::string& cluster_id, const meta::Configs& configs
              config_checksum(cluster_id);
 }
 
-// Returns whether the dead-letter topic and its user are still as a link has set them.
-bool has_copied_dead_letters(const meta::Configs& here) {
-  const meta::Configs checksums = stored_config_checksums(here);
-  const std::string ours =
-      joined_configs(here, {config::kDeadLetterTopicKey, config::kDeadLetterPrincipalKey});
-  return !ours.empty() && checksums.contains(kLinkChecksumName) &&
-         effective_config(checksums, config::kDeadLetterTopicKey) == config_checksum(ours);
+std::string origin_entry_prefix(const meta::Configs& configs) {
+  return config_checksum(joined_configs(
+             configs, {config::kDeadLetterTopicKey, config::kDeadLetterPrincipalKey})) +
+         "/";
+}
+
+// Returns an empty text unless the dead-letter topic and its user are still as a link has set them.
+std::string dead_letter_origin(const meta::Configs& configs) {
+  const std::string entry = effective_config(stored_config_checksums(configs), kOriginEntryName);
+  const std::string prefix = origin_entry_prefix(configs);
+  return entry.starts_with(prefix) ? entry.substr(prefix.size()) : "";
+}
+
+std::string origin_of_copies(const meta::Link& link, const meta::Image& image,
+                             const meta::Configs& source) {
+  const std::string theirs = dead_letter_origin(source);
+  const std::string self = std::to_string(meta::origin_of_cluster(image.cluster_id().to_string()));
+  if (!theirs.empty() && theirs != self) return std::string(kIndirectOrigin);
+  return std::to_string(meta::origin_of_cluster(link.source_cluster_id));
 }
 
 }  // namespace
@@ -100,22 +116,12 @@ bool has_copied_configs(const meta::Link& link, const meta::Configs& here) {
 
 bool would_expose_to_source(const meta::Image& image, const meta::Configs& here,
                             std::string_view topic) {
-  if (!has_copied_dead_letters(here)) return false;
-  const auto link_of = [&](std::string_view name) {
-    const meta::Topic* found = image.topic(name);
-    return found != nullptr && found->mirror ? found->mirror->link : "";
-  };
-  const std::string letters_link = link_of(effective_config(here, config::kDeadLetterTopicKey));
-  const std::string topic_link = link_of(topic);
-  bool is_linked = false;
-  for (const auto& [name, link] : *image.links()) {
-    if (!has_copied_configs(link, here)) continue;
-    if (name == topic_link) return false;
-    is_linked = true;
-  }
-  if (topic_link.empty()) return is_linked || !letters_link.empty();
-  return (is_linked || !letters_link.empty()) && topic_link != letters_link &&
-         config_checksum(topic_link) != stored_config_checksums(here).at(kLinkChecksumName);
+  const std::string origin = dead_letter_origin(here);
+  if (origin.empty()) return false;
+  const meta::Topic* found = image.topic(topic);
+  return found == nullptr ||
+         std::ranges::none_of(meta::origins_of(*found, image),
+                              [&](std::uint32_t each) { return std::to_string(each) == origin; });
 }
 
 meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Image& image) {
@@ -128,7 +134,7 @@ meta::Configs share_defaults(const config::BrokerConfig& config, const meta::Ima
 ShareConfigCopy::ShareConfigCopy(const meta::Link& link, const meta::Image& image,
                                  SourceShareConfigs source, meta::Configs here)
     : source_checksum_(config_checksum(link.source_cluster_id)),
-      link_checksum_(config_checksum(link.name)),
+      origin_(origin_of_copies(link, image, source.values)),
       source_(std::move(source.values)),
       default_keys_(std::move(source.default_keys)),
       wanted_(source_),
@@ -193,7 +199,17 @@ bool ShareConfigCopy::directs_copies() const {
 void ShareConfigCopy::keep_dead_letters() { kept_.insert(config::kDeadLetterTopicKey); }
 
 bool ShareConfigCopy::names_local_topic() const {
-  return !has_own_dead_letters_ && !has_moved_ && has_copied_dead_letters(here_);
+  return !has_own_dead_letters_ && !has_moved_ && !dead_letter_origin(here_).empty();
+}
+
+bool ShareConfigCopy::needs_review(const meta::Image& image) const {
+  const std::string origin = dead_letter_origin(here_);
+  return enables_copies(here_) && (origin == kIndirectOrigin || origin != origin_) &&
+         would_expose_to_source(image, here_, effective_config(here_, config::kDeadLetterTopicKey));
+}
+
+bool ShareConfigCopy::is_adopted_by_source() const {
+  return dead_letter_origin(here_) == kIndirectOrigin && origin_ != kIndirectOrigin;
 }
 
 // A user gives a config back to the link by setting the source's value.
@@ -218,15 +234,18 @@ meta::Configs ShareConfigCopy::change_of(const std::vector<Keys>& all) const {
   meta::Configs checksums = checksums_;
   checksums[kSourceChecksumName] = source_checksum_;
   checksums[kMovedFlagName] = has_moved_ ? "1" : "";
+  bool differs = false;
   for (const Keys& keys : all) {
     for (const std::string& key : keys) change[key] = effective_config(wanted_, key);
     checksums[keys.front()] = config_checksum(joined_configs(wanted_, keys));
-    if (is_dead_letter_key(keys.front()) &&
-        joined_configs(wanted_, keys) != joined_configs(here_, keys))
-      checksums[kLinkChecksumName] = link_checksum_;
+    differs = differs || joined_configs(wanted_, keys) != joined_configs(here_, keys);
   }
-  if (effective_config(checksums, config::kDeadLetterTopicKey).empty())
-    checksums.erase(kLinkChecksumName);
+  std::string& origin = checksums[kOriginEntryName];
+  origin = effective_config(stored_config_checksums(here_), kOriginEntryName);
+  // Dead letters that a reversal finds unchanged keep their origin, or stay this cluster's own.
+  if (const auto topic = change.find(config::kDeadLetterTopicKey);
+      topic != change.end() && (differs || is_adopted_by_source()))
+    origin = topic->second.empty() ? "" : origin_entry_prefix(wanted_) + origin_;
   std::vector<std::string> entries;
   for (const auto& [name, checksum] : checksums) {
     if (!checksum.empty()) entries.push_back(name + ":" + checksum);
@@ -240,7 +259,9 @@ meta::Configs ShareConfigCopy::change_of(const std::vector<Keys>& all) const {
 meta::Configs ShareConfigCopy::dead_letter_change() const {
   const Keys topic{config::kDeadLetterTopicKey, config::kDeadLetterPrincipalKey};
   const Keys copies{config::kDeadLetterCopyKey, config::kCopyPrincipalKey};
-  if (!has_own_dead_letters_ || (!needs_change(topic) && !needs_change(copies))) return {};
+  if (!has_own_dead_letters_ ||
+      (!needs_change(topic) && !needs_change(copies) && !is_adopted_by_source()))
+    return {};
   if (!is_followed(topic))
     return enables_copies(here_) && !enables_copies(source_) ? change_of({copies})
                                                              : meta::Configs();

@@ -19,7 +19,7 @@ namespace broker {
 bool has_copied_configs(const meta::Link& link, const meta::Configs& here);
 
 // Returns whether a link's source has configured the group's dead letters, and `topic` is not from
-// that source. It is false once neither the link nor the dead-letter topic shows that origin.
+// that source. The source may have named any user in those configs, so no ACL protects the topic.
 bool would_expose_to_source(const meta::Image& image, const meta::Configs& here,
                             std::string_view topic);
 
@@ -48,6 +48,9 @@ class ShareConfigCopy {
 
   // Returns whether the link has named a dead-letter topic that somebody has created here since.
   bool names_local_topic() const;
+  // Returns whether a third cluster has configured the dead letters, so that the records of this
+  // link's topics would not be copied into them.
+  bool needs_review(const meta::Image& image) const;
 
   // Returns the configs of the next request, or none if there is nothing to do. An empty value
   // deletes its config. Each request is about one config or about the dead letters, so that a
@@ -64,13 +67,14 @@ class ShareConfigCopy {
   // These configs change together. The first key names them among the checksums.
   using Keys = std::vector<std::string>;
 
+  bool is_adopted_by_source() const;
   bool is_followed(const Keys& keys) const;
   bool needs_change(const Keys& keys) const;
   meta::Configs change_of(const std::vector<Keys>& all) const;
   meta::Configs dead_letter_change() const;
 
   std::string source_checksum_;
-  std::string link_checksum_;
+  std::string origin_;  // Dead letters get it when the link changes them.
   meta::Configs source_;
   std::set<std::string> default_keys_;
   meta::Configs wanted_;  // These are the source's, without those that cannot be copied.

@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 
 #include "broker/link/core/test_link_image.h"
-#include "common/base/level.h"
 #include "common/config/share_group_config.h"
 
 namespace broker {
@@ -17,12 +16,7 @@ class LinkShareConfigs : public testing::Test, protected TestLinkImage {
   static constexpr const char* kCopyUser = config::kCopyPrincipalKey;
   using Configs = meta::Configs;
 
-  LinkShareConfigs() {
-    proto::Record record;
-    record.mutable_feature()->set_name("moldau.version");
-    record.mutable_feature()->set_level(base::kLossLevel);
-    apply(record);
-  }
+  LinkShareConfigs() { finalize(); }
 
   // Runs one pass, in which the value "bad" is refused. Returns the configs without the checksums.
   Configs follow(const Configs& source, bool has_members = false) {
@@ -209,6 +203,42 @@ TEST_F(LinkShareConfigs, ExposeNoOtherTopic) {
     changed[key] = "other";
     EXPECT_FALSE(would_expose_to_source(*image, changed, "own")) << key;
   }
+}
+
+// Goal: the guard outlasts the link and a snapshot, and another source does not end or inherit it.
+TEST_F(LinkShareConfigs, ExposeNoOtherTopicAfterTheLink) {
+  add_topic("jobs", mirror("jobs"));
+  add_topic("own");
+  follow({{kTopic, "dlq.a"}});
+  set_mirror("jobs", mirror("jobs", meta::MirrorState::kPromoted));
+  store_link(/*is_removed=*/true);
+  const proto::Snapshot snapshot = meta::to_snapshot(*image);
+  image = meta::from_snapshot(snapshot).value();
+  EXPECT_FALSE(would_expose_to_source(*image, here, "jobs"));
+  EXPECT_TRUE(would_expose_to_source(*image, here, "own"));
+  link.source_cluster_id = "other";
+  store_link();
+  add_topic("others", mirror("others"));
+  set_mirror("jobs", mirror("jobs", meta::MirrorState::kResyncing));
+  EXPECT_TRUE(follow({{"a", "1"}}).contains("a"));
+  EXPECT_FALSE(would_expose_to_source(*image, here, "jobs"));
+  EXPECT_TRUE(would_expose_to_source(*image, here, "others"));
+}
+
+// Goal: a standby does not copy what its source would refuse to, until that adopts the configs.
+TEST_F(LinkShareConfigs, ExposeNothingToTheSourceOfTheSource) {
+  const Configs original{{kTopic, "dlq.a"}, {kCopies, "true"}};
+  add_topic("jobs", mirror("jobs"));
+  link.source_cluster_id = "third";
+  follow(original);
+  const Configs source = std::exchange(here, {});
+  link.source_cluster_id = "source";
+  EXPECT_EQ(follow(source), original);
+  EXPECT_TRUE(would_expose_to_source(*image, here, "jobs"));
+  EXPECT_TRUE(ShareConfigCopy(link, *image, {source}, here).needs_review(*image));
+  follow(original);
+  EXPECT_FALSE(would_expose_to_source(*image, here, "jobs"));
+  EXPECT_FALSE(ShareConfigCopy(link, *image, {original}, here).needs_review(*image));
 }
 
 // Goal: a former primary's dead letters stay its own when a reversal finds them unchanged.

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "common/base/level.h"
 #include "common/base/random.h"
 #include "common/meta/access.h"
 #include "common/meta/apply.h"
@@ -60,6 +61,20 @@ class TestLinkImage {
   void set_mirror(const std::string& name, const meta::Mirror& as) {
     proto::Record record;
     *record.mutable_mirror() = meta::record_of(test_topic_id(name), as);
+    apply(record);
+  }
+
+  void finalize() {
+    proto::Record record;
+    record.mutable_feature()->set_name("moldau.version");
+    record.mutable_feature()->set_level(base::kLossLevel);
+    apply(record);
+  }
+
+  void store_link(bool is_removed = false) {
+    proto::Record record;
+    *record.mutable_link() = meta::record_of(link);
+    record.mutable_link()->set_removed(is_removed);
     apply(record);
   }
 
