@@ -7,6 +7,9 @@
 // transaction may still change one, or if the group has members. Any client may do this, because
 // the condition only makes the coordinator refuse more.
 //
+// With kBesideMembersPrefix, the group may have members if each offset is missing or has a link's
+// mark. That gives the caller nothing that joining the group would not. Earlier releases refuse it.
+//
 // If all its offsets are negative, it removes the stored ones, which readers cannot tell apart.
 #pragma once
 
@@ -18,6 +21,7 @@
 namespace broker::group {
 
 inline constexpr std::string_view kConditionalCommitPrefix = "moldau-expects";
+inline constexpr std::string_view kBesideMembersPrefix = "moldau-expects-followed";
 
 // Adds the next partition to a member ID that begins with the prefix. A partition without an offset
 // has a negative one.

@@ -87,14 +87,19 @@ std::vector<TopicPartition> removed_by(const CommitOffsets& request) {
   return removed;
 }
 
+bool allows_members(const CommitOffsets& request) {
+  return request.member_id.starts_with(kBesideMembersPrefix);
+}
+
 bool has_expected_offsets(const CommitOffsets& request, const GroupOffsets& offsets) {
-  std::string present(kConditionalCommitPrefix);
+  std::string present(allows_members(request) ? kBesideMembersPrefix : kConditionalCommitPrefix);
   for (const auto& partition : request.partitions) {
     if (offsets.unstable.contains(partition.at)) return false;
     const CommittedOffset* value = offsets.find(partition.at);
     // OffsetFetch hides the offsets of a deleted topic that had the same name.
     const bool is_visible =
         value != nullptr && (value->topic_id.is_zero() || value->topic_id == partition.topic_id);
+    if (is_visible && allows_members(request) && !value->is_followed) return false;
     append_expected_offset(present, is_visible ? value->offset : -1);
   }
   return present == request.member_id;
@@ -110,7 +115,11 @@ ErrorCode OffsetRules::check_commit(const Call& call, const CommitOffsets& reque
   if (is_conditional(request)) {
     if (!has_expected_offsets(request, store_.of(request.group_id)))
       return ErrorCode::kUnknownMemberId;
-    if (group != nullptr) return group->is_empty() ? ErrorCode::kNone : ErrorCode::kUnknownMemberId;
+    if (group != nullptr) {
+      const bool is_open = group->is_empty() || allows_members(request);
+      return is_open && group->type() != GroupType::kShare ? ErrorCode::kNone
+                                                           : ErrorCode::kUnknownMemberId;
+    }
   }
   if (group != nullptr) return group->check_commit(call, request);
   // An administrator or a simple consumer creates the group with its first commit.

@@ -75,6 +75,24 @@ TEST(Offsets, ConditionalCommitNeedsTheExpectedOffsetAndNoMembers) {
   EXPECT_EQ(fetch(bench, "g").offset, 20);
 }
 
+// Goal: beside members, a link sets a first offset and replaces its own, but never another.
+TEST(Offsets, ALinkCommitsBesideMembersWhereTheyHaveNot) {
+  Bench bench(quick());
+  stable(bench);
+  const auto replace = [&](std::int64_t expected, std::int64_t offset, bool is_followed) {
+    auto request = commit_one("g", offset);
+    request.partitions[0].is_followed = is_followed;
+    request.member_id = kBesideMembersPrefix;
+    append_expected_offset(request.member_id, expected);
+    return commit(bench, request);
+  };
+  EXPECT_EQ(replace(-1, 10, true), ErrorCode::kNone);
+  EXPECT_EQ(replace(-1, 20, true), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(replace(10, 20, false), ErrorCode::kNone);
+  EXPECT_EQ(replace(20, 30, true), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(fetch(bench, "g").offset, 20);
+}
+
 // Goal: a link's mark survives a restart, and any other commit removes it.
 TEST(Offsets, KeepsTheMarkOfALink) {
   Bench bench;

@@ -133,11 +133,17 @@ wire::Error ShareStateRules::check_change(const std::string& group_id, const Cha
     return error;
   }
   const auto* group = groups_.find_as<ShareGroup>(group_id);
-  if (!subscribes && group != nullptr && !group->is_empty()) return {ErrorCode::kNonEmptyGroup, ""};
+  // A cluster link may set the starts in a topic that no member reads.
+  const auto* reset = std::get_if<ResetShareOffsets>(&change);
+  const bool is_followed = reset != nullptr && reset->is_followed;
+  const bool has_members = group != nullptr && !group->is_empty();
+  if (has_members && !subscribes && !is_followed) return {ErrorCode::kNonEmptyGroup, ""};
   std::set<std::string> names;
   for (const base::Uuid& topic_id : topics_to_initialize(change)) {
     auto name = topics.name_of(topic_id);
     if (!name) return {ErrorCode::kUnknownTopicOrPartition, "A topic has just been deleted."};
+    if (has_members && is_followed && group->is_subscribed_to(*name))
+      return {ErrorCode::kNonEmptyGroup, ""};
     if (group != nullptr && group->shared_topics.contains(topic_id) &&
         group->shared_topics.at(topic_id).is_deleting) {
       return {ErrorCode::kCoordinatorLoadInProgress,

@@ -75,6 +75,20 @@ TEST(ShareState, StartsLostAndAddedPartitionsAtTheBeginning) {
   EXPECT_EQ(bench.states.at(bench.at("t", 4)).start, 0);
 }
 
+// Goal: beside members, only a link sets starts, and only in a topic that they do not read.
+TEST(ShareState, ALinkSetsStartsInOtherTopics) {
+  ShareBench bench;
+  bench.topics->set("later", 1);
+  bench.join_and_settle("a");
+  const auto reset = [&](const char* topic, bool is_followed) {
+    return bench.change(ResetShareOffsets{"g", {{bench.at(topic, 0), 5}}, is_followed}).error.code;
+  };
+  EXPECT_EQ(reset("t", true), ErrorCode::kNonEmptyGroup);
+  EXPECT_EQ(reset("later", false), ErrorCode::kNonEmptyGroup);
+  EXPECT_EQ(reset("later", true), ErrorCode::kNone);
+  EXPECT_EQ(bench.states.at(bench.at("later", 0)).start, 5);
+}
+
 // Goal: a reset needs an empty group, keeps it empty meanwhile, and always raises the state epoch,
 // even if the stored one is ahead of the group's.
 TEST(ShareState, ResetsAboveTheStoredEpoch) {
