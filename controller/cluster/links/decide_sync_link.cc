@@ -96,6 +96,7 @@ class MirrorUpdates {
   void add_acls();
   // These topics have become mirrors.
   const std::vector<base::Uuid>& new_mirrors() const { return new_mirrors_; }
+  bool adds_partitions() const { return !new_mirrors_.empty() || new_partitions_ > 0; }
 
  private:
   Verdict<void> add_topic(const SourceTopic& source);
@@ -385,7 +386,7 @@ Decision<proto::SyncLinkReply> sync_link(const proto::SyncLinkRequest& request,
   MirrorUpdates updates(request, **link, image, settings, random, out);
   updates.add_topics();
   updates.add_acls();
-  const meta::Link after = link_after_sync(**link, request, !updates.new_mirrors().empty(), image);
+  const meta::Link after = link_after_sync(**link, request, updates.adds_partitions(), image);
   if (after != **link)
     *out.records.emplace(out.records.begin())->mutable_link() = meta::record_of(after);
   for (const base::Uuid id : updates.new_mirrors()) reports.forget_topic(id);

@@ -13,10 +13,10 @@ void mark_groups_ahead(meta::Link& link, const meta::Image& image) {
 }  // namespace
 
 meta::Link link_after_sync(meta::Link link, const proto::SyncLinkRequest& request,
-                           bool has_new_mirrors, const meta::Image& image) {
+                           bool adds_partitions, const meta::Image& image) {
   link.source_cluster_id = request.source_cluster_id();
   if (request.caught_up_with() == link.groups_ahead_since) link.groups_ahead_since = 0;
-  if (has_new_mirrors || request.are_groups_ahead()) mark_groups_ahead(link, image);
+  if (adds_partitions || request.are_groups_ahead()) mark_groups_ahead(link, image);
   return link;
 }
 

@@ -10,9 +10,9 @@
 namespace controller::cluster {
 
 // Each returns the link as a decision leaves it. A new or resynced mirror lacks results for which
-// offsets may have been copied already.
+// offsets may have been copied already, and a new partition lacks its groups' offsets.
 meta::Link link_after_sync(meta::Link link, const proto::SyncLinkRequest& request,
-                           bool has_new_mirrors, const meta::Image& image);
+                           bool adds_partitions, const meta::Image& image);
 meta::Link link_after_mirror_changes(meta::Link link, const std::vector<proto::Record>& changes,
                                      const meta::Image& image);
 
