@@ -48,10 +48,12 @@ struct Links::Running {
   std::shared_ptr<Forwarder> forwarder;
   std::unique_ptr<MirrorSet> mirrors;
   std::unique_ptr<LinkSync> sync;
+  std::unique_ptr<FirstOffsetLookup> first_offsets;
   io::TaskScope scope;
 
   void stop_parts() {
     if (std::exchange(security, nullptr) == nullptr) return;
+    first_offsets = nullptr;
     std::exchange(sync, nullptr)->stop();
     std::exchange(mirrors, nullptr)->stop();
     std::exchange(forwarder, nullptr)->stop();
@@ -179,6 +181,7 @@ void Links::start_parts(Running& running) {
   running.sync = std::make_unique<LinkSync>(node_, name, clients(),
                                             random_.split("sync " + std::to_string(++starts_)),
                                             [this] { report_soon(); });
+  running.first_offsets = std::make_unique<FirstOffsetLookup>(node_, *running.sync);
   start_mirrors(running);
   running.sync->on_image(*image_);
 }
@@ -246,6 +249,22 @@ void Links::forward(std::string link, ForwardedWrite write) {
       done(std::move(result));
     };
     found->second->forwarder->forward(std::move(write));
+  });
+}
+
+void Links::look_up_first_offset(FirstOffsetQuery query, io::Executor& back,
+                                 FirstOffsetLookup::Done done) {
+  auto answer = [&back, done = std::move(done)](bool is_expected) mutable {
+    back.post([done = std::move(done), is_expected]() mutable { done(is_expected); });
+  };
+  home().post([this, query = std::move(query), answer = std::move(answer)]() mutable {
+    const auto found = running_.find(query.link);
+    if (found == running_.end()) return answer(true);
+    const Running& running = *found->second;
+    // The link starts soon, unless its credentials cannot be loaded.
+    if (running.first_offsets == nullptr)
+      return answer(running.error.empty() || query.presumes_offset());
+    running.first_offsets->run(std::move(query), std::move(answer));
   });
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/link/first_offset_lookup.h"
 #include "broker/link/forward/forwarder.h"
 #include "broker/link/source_security.h"
 #include "broker/node/node.h"
@@ -48,6 +49,9 @@ class Links {
   void forward(std::string link, ForwardedWrite write);
   void check(std::string method, std::string request,
              std::move_only_function<void(std::string)> done);
+  // This callback comes on `back` instead.
+  void look_up_first_offset(FirstOffsetQuery query, io::Executor& back,
+                            FirstOffsetLookup::Done done);
 
   struct Traffic {
     std::atomic<std::uint64_t> mirrored_bytes{0};

@@ -6,7 +6,7 @@ moldau_library(broker_share_core
 moldau_library(broker_share
   SOURCES backlog_age.cc batch_cache.cc dead_letter_feed.cc log_source.cc operation.cc share_partition.cc
     share_partitions.cc share_reactor.cc slice_reader.cc stored_window.cc
-  DEPS broker_coordination broker_dead_letter broker_share_core)
+  DEPS broker_coordination broker_dead_letter broker_link broker_share_core)
 moldau_test(broker_share_test
   SOURCES core/decoded_batch_test.cc core/selection_test.cc core/sessions_test.cc core/window_storage_test.cc
     core/window_test.cc

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/coordination/share_state_client.h"
+#include "broker/link/links.h"
 #include "broker/log/offset_lookup.h"
 #include "broker/share/request.h"
 #include "broker/share_state/state_batches.h"
@@ -262,7 +263,23 @@ bool StoredWindow::is_fenced_by(const wire::Error& error) {
   return true;
 }
 
+// A link cannot set the start in a topic that members read, so they do not wait for it.
 void StoredWindow::choose_start() {
+  FirstOffsetQuery query{.image = node_.image(), .group = key_.group, .is_share = true};
+  const meta::Topic* topic = query.image->topic(key_.topic_id);
+  if (topic != nullptr && topic->mirror && query.image->link(topic->mirror->link) != nullptr) {
+    query.link = topic->mirror->link;
+    query.add({topic->name, key_.partition});
+  }
+  if (query.is_empty()) return start_by_config();
+  call_ = Call::kSearch;
+  node_.links->look_up_first_offset(std::move(query), home_, scope_.guard([this](bool is_expected) {
+    call_ = Call::kNone;
+    is_expected ? start_at(log_->bounds().start) : start_by_config();
+  }));
+}
+
+void StoredWindow::start_by_config() {
   using Kind = config::ShareOffsetReset::Kind;
   const config::ShareOffsetReset reset = config_->offset_reset;
   const Partition::Bounds bounds = log_->bounds();

@@ -87,6 +87,7 @@ class StoredWindow {
   void cut_to_log(base::LeaderEpoch previous);
   void truncate(base::Offset end);
   void choose_start();
+  void start_by_config();
   void start_at(base::Offset start);
   void drop(const wire::Error& for_waiters);
   void end_waits(std::uint64_t last_write, const wire::Error& result);

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from confluent_kafka import OFFSET_INVALID
 
-from harness.checks import check, equal
+from harness.checks import equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
 from harness.wait import until_equal
@@ -95,25 +95,24 @@ def reset_during_a_restart(sites: Sites) -> None:
 
 def mirror_a_topic_of_a_moved_group(sites: Sites) -> None:
     a, b = (node.bootstrap for node in two_nodes(sites))
-    for topic in "first", "later":
+    for topic in "first", "later", "unread":
         create_topic(sites, a, topic, 1)
         write(a, [topic], 8)
         commit(a, "billing", topic, [2])
     link = sites.link(b, "dr")
     link.run("create", "--source", a, "--topics", "first", "--groups", "*")
     await_caught_up(link)
-    reader = Reader("billing", b, ["first"], continues=True).start()
+    # A partition without an offset is an error to this member, which gets a new topic with its next heartbeat.
+    reader = Reader("billing", b, ["first", "later"], "consumer", continues=True).start()
     link.until("the member's commit", lambda: committed(b, "billing", "first")[0][0] == 8)
+    link.run("update", "--topics", "first,later,unread")
+    link.until("the later topic", lambda: committed(b, "billing", "later")[0][0] == 8)
+    link.until("the source's offset", lambda: committed(b, "billing", "unread")[0][0] == 2)
     link.run("verify")
-    link.run("update", "--topics", "first,later")
-    link.until("the warning", lambda: "lacks an offset in later" in link.run("status", "--wide"))
-    check("later-0 is 2 at the source and missing here" in link.run("verify", code=1), "the offset is not named")
-    check("billing" in link.run("promote", "--yes").partition("warning")[2], "the promotion does not warn")
-    loss, = link.until("a loss", lambda: losses(sites, b))
-    check("its offsets in later" in loss["message"], loss)
+    link.run("promote", "--yes")
     reader.stop()
-    link.until("the offset", lambda: committed(b, "billing", "later")[0][0] == 2)
-    link.run("verify")
+    equal([each.offset for each in reader.records if each.topic == "later"][-6:], list(range(2, 8)), "the backlog")
+    equal(losses(sites, b), [], "the losses")
 
 
 def run_groups(suite: Suite, sites: Sites) -> None:
@@ -121,5 +120,5 @@ def run_groups(suite: Suite, sites: Sites) -> None:
         "groups: offsets stay where the source's log has diverged": truncate_the_source,
         "groups: a failover lowers offsets that a truncated mirror has lost": truncate_the_mirror,
         "groups: a reset and a deletion at the source survive a restart here": reset_during_a_restart})
-    run_tests(suite, sites, {"groups: a moved group without an offset is named": mirror_a_topic_of_a_moved_group},
+    run_tests(suite, sites, {"groups: a moved group reads a later topic whole": mirror_a_topic_of_a_moved_group},
               long=True)

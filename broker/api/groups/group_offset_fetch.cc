@@ -7,6 +7,7 @@
 
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
+#include "broker/link/links.h"
 #include "broker/link/promotion_lookup.h"
 #include "broker/membership/loss_reports.h"
 #include "broker/replication/epoch_check.h"
@@ -228,9 +229,50 @@ void limit_to_promotions(Node& node, const Asked& asked,
   }
 }
 
+bool is_missing(const group::FetchedOffset& offset) {
+  return offset.offset < 0 && offset.error == ErrorCode::kNone;
+}
+
+std::vector<FirstOffsetQuery> first_offset_queries(const Asked& asked, const GroupAnswer& answer) {
+  std::vector<FirstOffsetQuery> queries;
+  if (!answer || asked.wants_followed || !asked.request.topics) return queries;
+  for (const auto& [name, link] : *asked.image->links()) {
+    FirstOffsetQuery query{.image = asked.image, .link = name, .group = asked.request.group_id};
+    for (const auto& each : std::get<group::FetchedOffsets>(*answer).partitions) {
+      if (is_missing(each)) query.add({each.at.topic, each.at.partition});
+    }
+    if (!query.is_empty()) queries.push_back(std::move(query));
+  }
+  return queries;
+}
+
+// Consumers ask again after either error.
+void refuse_missing(const Asked& asked, group::FetchedOffsets& fetched) {
+  if (!asked.require_stable) fetched.error = ErrorCode::kCoordinatorLoadInProgress;
+  for (group::FetchedOffset& each : fetched.partitions) {
+    if (is_missing(each)) each.error = ErrorCode::kUnstableOffsetCommit;
+  }
+}
+
 struct Pending : std::enable_shared_from_this<Pending> {
   Pending(Context& context, Reply<wire::OffsetFetchResponse> to)
       : node(context.node), reactor(context.reactor), reply(std::move(to)) {}
+
+  void check_missing(std::size_t place, Asked asked, GroupAnswer answer,
+                     std::vector<FirstOffsetQuery> queries) {
+    if (queries.empty()) return on_answer(place, std::move(asked), std::move(answer));
+    FirstOffsetQuery query = std::move(queries.back());
+    queries.pop_back();
+    auto next = [self = shared_from_this(), place, asked = std::move(asked),
+                 answer = std::move(answer), rest = std::move(queries)](bool is_expected) mutable {
+      if (is_expected) {
+        refuse_missing(asked, std::get<group::FetchedOffsets>(*answer));
+        rest.clear();
+      }
+      self->check_missing(place, std::move(asked), std::move(answer), std::move(rest));
+    };
+    node.links->look_up_first_offset(std::move(query), reactor.executor, std::move(next));
+  }
 
   void on_answer(std::size_t place, Asked asked, GroupAnswer answer) {
     const auto is_followed = [](const group::FetchedOffset& each) { return each.is_followed; };
@@ -295,7 +337,8 @@ void ask_confirmed(Node& node, const GroupCaller& caller, AskedTogether together
     group::FetchOffsets fetch = to_fetch(asked);
     auto done = [all, i, is_refused, kept = std::move(asked)](GroupAnswer answer) mutable {
       if (answer && is_refused) answer = std::unexpected(ErrorCode::kNotCoordinator);
-      all->on_answer(i, std::move(kept), std::move(answer));
+      auto queries = first_offset_queries(kept, answer);
+      all->check_missing(i, std::move(kept), std::move(answer), std::move(queries));
     };
     const std::string group_id = fetch.group_id;
     node.groups->ask(group_id, caller, std::move(fetch), std::move(done));

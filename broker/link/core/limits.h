@@ -112,6 +112,10 @@ inline constexpr std::chrono::milliseconds kSyncRest{250};
 inline constexpr std::chrono::milliseconds kSyncErrorGrace{10'000};
 // The coordinator waits this long for the controller, and then tries again in its next pass.
 inline constexpr std::chrono::milliseconds kSyncLinkTimeout{10'000};
+// A consumer's heartbeats wait behind its OffsetFetch, so a silent source gets only this long.
+inline constexpr std::chrono::seconds kFirstOffsetTimeout{2};
+// Beyond so many lookups at once, an offset counts as expected, and consumers ask again.
+inline constexpr std::size_t kFirstOffsetLookupsMax = 256;
 
 // One DescribeConfigs or SyncLink request has at most so many topics, partitions and ACLs, so that
 // no executor works on it for long. A larger topic is sent alone.

@@ -43,12 +43,13 @@ std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
   std::size_t count = 0;
   std::size_t size = 0;
   bool removes = false;
+  const std::string prefix(has_members ? group::kBesideMembersPrefix
+                                       : group::kConditionalCommitPrefix);
   for (const Commit& each : commits) {
     const bool is_first_removal = each.offset.offset < 0 && !std::exchange(removes, true);
     if (all.empty() || is_first_removal || count == kOffsetsPerCommitMax ||
         size >= kCommitMetadataBytesMax) {
-      all.push_back(
-          {.group_id = status.name, .member_id = std::string(group::kConditionalCommitPrefix)});
+      all.push_back({.group_id = status.name, .member_id = prefix});
       count = 0;
       size = 0;
     }
@@ -68,10 +69,12 @@ std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
 }
 
 bool GroupSync::Group::lacks_first_offset() const {
-  if (!here) return !status.has_moved;
+  if (!here) return true;
   std::set<client::TopicPartition> lacking = source.unstable;
   for (const auto& [partition, offset] : source.committed) {
-    if (status.behind_on.contains(partition.first)) lacking.insert(partition);
+    if (status.behind_on.contains(partition.first) ||
+        status.awaits_transactions_on.contains(partition.first))
+      lacking.insert(partition);
   }
   for (const Commit& each : commits) {
     if (!has_failed_commit) lacking.erase(each.partition);
@@ -80,24 +83,39 @@ bool GroupSync::Group::lacks_first_offset() const {
                              [&](const auto& each) { return !here->committed.contains(each); });
 }
 
-// This has no condition. If a worker without membership comes in between, it repeats some records.
-io::Task<void> GroupSync::commit_share_starts(Pass& pass, Group& group, bool are_own) {
-  client::Positions starts;
-  for (const Group::Commit& each : group.commits) {
-    if (each.offset.offset != each.expected && each.is_own == are_own)
-      starts[each.partition] = each.offset.offset;
+void GroupSync::Group::report_only_first_offsets() {
+  if (!here) return;
+  std::set<std::string> lacking;
+  for (const auto& [partition, offset] : source.committed) {
+    if (!here->committed.contains(partition)) lacking.insert(partition.first);
   }
-  if (starts.empty()) co_return;
-  const auto done = co_await set_share_starts(host_.local(), group.here->coordinator,
-                                              group.status.name, std::move(starts), are_own);
-  if (done) co_return;
-  group.has_failed_commit = true;
-  for (const Group::Commit& each : group.commits)
-    group.status.behind_on.insert(each.partition.first);
-  if (done.error().code != wire::ErrorCode::kNonEmptyGroup) pass.on_local_error(done.error());
+  for (std::set<std::string>* topics : {&status.behind_on, &status.awaits_transactions_on})
+    std::erase_if(*topics, [&](const std::string& topic) { return !lacking.contains(topic); });
+  for (const client::TopicPartition& partition : source.unstable) {
+    if (!here->committed.contains(partition)) status.behind_on.insert(partition.first);
+  }
 }
 
-// A group refuses these commits if it has members, or if an offset has changed since it was read.
+// This has no condition. If a worker without membership comes in between, it repeats some records.
+io::Task<void> GroupSync::commit_share_starts(Pass& pass, Group& group) {
+  // A topic that a member reads is refused, and must not hold back the others.
+  std::map<std::pair<bool, std::string>, client::Positions> requests;
+  for (const Group::Commit& each : group.commits) {
+    const std::string topic = group.has_members ? each.partition.first : "";
+    if (each.offset.offset != each.expected)
+      requests[{each.is_own, topic}][each.partition] = each.offset.offset;
+  }
+  for (const auto& [key, starts] : requests) {
+    const auto done = co_await set_share_starts(host_.local(), group.here->coordinator,
+                                                group.status.name, starts, key.first);
+    if (done) continue;
+    group.has_failed_commit = true;
+    for (const auto& [partition, start] : starts) group.status.behind_on.insert(partition.first);
+    if (done.error().code != wire::ErrorCode::kNonEmptyGroup) pass.on_local_error(done.error());
+  }
+}
+
+// A group refuses these commits if it has got members, or an offset has changed, since it was read.
 io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
   std::vector<admin::Message> messages;
   std::vector<Group*> senders;
@@ -105,8 +123,7 @@ io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
   for (Group& group : groups) {
     if (group.status.is_share) {
       if (!group.source.is_empty()) tasks.push_back(follow_configs(pass, group));
-      for (const bool are_own : {true, false})
-        tasks.push_back(commit_share_starts(pass, group, are_own));
+      tasks.push_back(commit_share_starts(pass, group));
       continue;
     }
     for (wire::OffsetCommitRequest& request : group.requests()) {

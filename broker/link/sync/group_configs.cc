@@ -12,10 +12,22 @@
 #include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/share_offsets.h"
 #include "common/admin/requests.h"
+#include "common/config/security_config.h"
 #include "common/config/share_group_config.h"
 #include "common/meta/link_pattern.h"
 
 namespace broker {
+namespace {
+
+constexpr const char* kNamesLocalTopic =
+    "The link has copied it, and the topic of that name is now this cluster's own. Check who can "
+    "read that topic, and then name another or delete moldau.link.copied.configs.";
+constexpr const char* kNeedsReview =
+    "It comes from a third cluster, so rejected jobs would wait here. Check who can read their "
+    "dead-letter topic, and delete the group's config moldau.link.copied.configs at the source or "
+    "here.";
+
+}  // namespace
 
 io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name, ConfigSync how) {
   const bool may_change = how != ConfigSync::kOnlyCompare;
@@ -62,12 +74,10 @@ io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name
     }
     if (done.error().retriable || !copy.on_refused(change)) break;
   }
-  if (how == ConfigSync::kAll && copy.names_local_topic()) {
-    skip(config::kDeadLetterTopicKey,
-         "The link has copied it, and the topic of that name is now this cluster's own. Check who "
-         "can read that topic, and then name another or delete " +
-             std::string(config::kCopiedConfigsKey) + ".");
-  }
+  if (how == ConfigSync::kAll && copy.names_local_topic())
+    skip(config::kDeadLetterTopicKey, kNamesLocalTopic);
+  if (host_.config().security->has_authorizer && copy.needs_review(*image))
+    skip(config::kDeadLetterCopyKey, kNeedsReview);
   for (const std::string& key : copy.differing_keys()) {
     skip(key, theirs->values.contains(key)
                   ? "Only the source has the value " + theirs->values.at(key) + "."
@@ -89,13 +99,13 @@ io::Task<void> GroupSync::follow_configs(Pass& pass, Group& group) {
   ConfigSync how = ConfigSync::kOnlyCompare;
   if (group.status.has_moved && !pass.link.reverse) {
     how = ConfigSync::kMoved;
-  } else if (group.here && (!is_promoted || group.here->committed.empty())) {
+  } else if (group.here && !group.has_members && (!is_promoted || group.here->committed.empty())) {
     // A group that is selected only after the promotion gets its configs with its first offsets.
     const bool has_only_mirrors =
         !is_promoted && std::ranges::all_of(group.here->shared_topics, is_mirror);
     how = has_only_mirrors ? ConfigSync::kAll : ConfigSync::kNoDeletions;
   }
-  if (!co_await copy_configs(pass, name, how)) group.mark_all_behind();
+  group.has_failed_configs = !co_await copy_configs(pass, name, how);
 }
 
 io::Task<void> GroupSync::follow_configs_of_unused(Pass& pass, std::string name, ConfigSync how) {

@@ -279,17 +279,16 @@ TEST_F(LinkGroupHolds, NamesAGroupWithoutAFirstOffset) {
   EXPECT_TRUE(groups->report().skipped.empty());
 }
 
-// Goal: the same for a group that had members here before its topic was mirrored.
-TEST_F(LinkGroupHolds, NamesAMovedGroupWithoutAnOffset) {
+// Goal: a group with members follows until they commit, and only its first offset is waited for.
+TEST_F(LinkGroupHolds, FollowsAMovedGroupWhereItHasNotCommitted) {
   ours.groups["g"].state = "Stable";
-  EXPECT_EQ(pass_at(20), -1);
-  EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("has members here"));
-  EXPECT_EQ(std::exchange(losses, {}).at(0).application, "g");
-  ours.groups["g"].state = "Empty";
-  EXPECT_EQ(pass(), 20);
-  ours.groups["g"].state = "Stable";
-  EXPECT_EQ(pass_at(30), 20);
-  EXPECT_TRUE(losses.empty());
+  EXPECT_EQ(pass_at(20), 20);
+  EXPECT_EQ(groups->report().behind_count, 1);
+  EXPECT_EQ(pass_at(30), 30);
+  EXPECT_EQ(groups->report().behind_count, 0);
+  ours.groups["g"].marked = -1;
+  EXPECT_EQ(pass_at(40), 30);
+  EXPECT_TRUE(groups->report().groups.at(0).has_moved);
   EXPECT_TRUE(groups->report().skipped.empty());
 }
 

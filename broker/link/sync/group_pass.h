@@ -63,6 +63,8 @@ struct GroupSync::Group {
   std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
   std::vector<Commit> commits;       // They are sorted by partition, but removals come last.
   bool has_failed_commit = false;
+  bool has_failed_configs = false;
+  bool has_members = false;  // It is followed beside its members here. A takeover leaves it unset.
 
   // Raises the entries of the partitions in which the two clusters differ to this group's offsets.
   void add_differences(client::Positions& largest, client::Positions& largest_here) const;
@@ -81,6 +83,9 @@ struct GroupSync::Group {
   void find_replays(std::optional<Waiting>& waiting);
   // Returns whether the step has left it without an offset that it should have.
   bool lacks_first_offset() const;
+  // A promotion waits only for the first offsets of a group that has moved, which may still have
+  // members at the source too.
+  void report_only_first_offsets();
   std::vector<wire::OffsetCommitRequest> requests() const;
   void mark_all_behind() {
     for (const auto& [partition, offset] : source.committed)

@@ -46,13 +46,14 @@ bool keep_followed_topics(const meta::Link& link, const meta::Image& image, Grou
   return !offsets.is_empty();
 }
 
-std::set<std::string> topics_lacking_offsets(const GroupOffsets& source, const GroupOffsets& here) {
-  std::set<std::string> topics;
-  for (const auto& [partition, offset] : source.committed) {
-    if (!here.committed.contains(partition) && !here.unstable.contains(partition))
-      topics.insert(partition.first);
-  }
-  return topics;
+// A group with members follows the source only where they have neither committed nor got a job.
+void drop_partitions_in_use(const GroupOffsets& here, GroupOffsets& source) {
+  const auto is_in_use = [&](const client::TopicPartition& partition) {
+    return here.unstable.contains(partition) || MUTANT("link-leaves-moved-groups") ||
+           (here.committed.contains(partition) && !here.followed.contains(partition));
+  };
+  std::erase_if(source.committed, [&](const auto& each) { return is_in_use(each.first); });
+  std::erase_if(source.unstable, is_in_use);
 }
 
 }  // namespace
@@ -133,28 +134,6 @@ std::vector<GroupSync::Group> GroupSync::select(Pass& pass, const meta::Image& i
   return groups;
 }
 
-// A group with members takes no offsets, so it lacks those of a topic that is mirrored later. Only
-// a loss still says so once the members have begun to read there.
-void GroupSync::report_lacking_offsets(Pass& pass, const meta::Image& image, const Group& group,
-                                       const GroupOffsets& here) {
-  for (const std::string& name : topics_lacking_offsets(group.source, here)) {
-    pass.skip(group.status.name,
-              "It has members here, and lacks an offset in " + name +
-                  ", where it may skip records. Stop its members until the link has copied that "
-                  "offset. If it no longer reads the topic, delete the offset at the source.");
-    // After the promotion, the offset may as well have expired or been deleted here. A reversal
-    // waits for the members, which may be left over from the failover.
-    const meta::Topic* topic = image.topic(name);
-    if (topic == nullptr || !topic->is_mirror() || pass.link.reverse) continue;
-    host_.record(
-        {.kind = meta::LossKind::kApplication,
-         .application = group.status.name,
-         .message = "The group had members here before the link could copy its offsets in " + name +
-                    ". If it has begun to read that topic, it may have skipped records. "
-                    "Stop it, and move it to the source's offsets with `moldau group seek`."});
-  }
-}
-
 io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
   std::vector<Group*> read;
   std::vector<admin::ListedGroup> asked;
@@ -165,14 +144,14 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
     history.is_share = status.is_share;
     std::erase_if(history.unaligned,
                   [&](const auto& each) { return !group.source.unstable.contains(each); });
-    status.has_moved = here != nullptr && here->state != "Empty";
+    status.has_moved = group.has_members = here != nullptr && here->state != "Empty";
     if (here != nullptr) {
       if (status.has_moved || (is_known_to_have_had_members(*here) && !history.has_had_members)) {
         for (auto& [partition, offset] : history.offsets) offset.disown();
       }
       history.has_had_members = is_known_to_have_had_members(*here);
     }
-    if (status.has_moved && group.source.committed.empty()) continue;
+    if (status.has_moved && group.source.is_empty()) continue;
     for (const auto& [topic, index] : group.source.unstable) {
       if (!status.has_moved)
         (status.is_share ? status.behind_on : status.awaits_transactions_on).insert(topic);
@@ -187,10 +166,6 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
   for (std::size_t i = 0; i < read.size() && image != nullptr; ++i) {
     Group& group = *read[i];
     if (!offsets[i]) pass.on_local_error(offsets[i].error());
-    if (group.status.has_moved) {
-      if (offsets[i]) report_lacking_offsets(pass, *image, group, *offsets[i]);
-      continue;
-    }
     // A group that has offsets and was not listed may have had members.
     if (!offsets[i] || (group.listed_here == nullptr && !offsets[i]->committed.empty())) {
       if (group.source.is_empty()) pass.is_complete = false;
@@ -207,6 +182,9 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
   }
   std::erase_if(groups,
                 [](const Group& each) { return each.source.is_empty() && each.gone.empty(); });
+  for (Group& group : groups) {
+    if (group.has_members && group.here) drop_partitions_in_use(*group.here, group.source);
+  }
 }
 
 }  // namespace broker

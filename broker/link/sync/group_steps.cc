@@ -89,9 +89,11 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
       pass.lacks_first_offsets = true;
       if (ahead_since_ == 0) is_ahead_unreported_ = true;
       pass.skip(group.status.name,
-                "It may have no offset here yet in a partition, where its consumers would start by "
-                "their auto.offset.reset.");
+                "It may have no offset here yet in a partition. Its consumers wait for that "
+                "offset, and after a failover they would start by their auto.offset.reset.");
     }
+    if (group.has_members) group.report_only_first_offsets();
+    if (group.has_failed_configs) group.mark_all_behind();
     pass.followed.push_back(std::move(group.status));
   }
   if (pass.lacks_first_offsets) co_await report_groups_ahead(pass);

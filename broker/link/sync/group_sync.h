@@ -117,8 +117,6 @@ class GroupSync {
                             std::vector<admin::ListedGroup> listed,
                             std::vector<client::Try<GroupOffsets>> offsets);
   io::Task<void> read_local(Pass& pass, std::vector<Group>& groups);
-  void report_lacking_offsets(Pass& pass, const meta::Image& image, const Group& group,
-                              const GroupOffsets& here);
   io::Task<client::Try<Limits>> read_limits(Pass& pass, const std::vector<Group>& groups);
   io::Task<void> read_ended_epochs(Pass& pass, meta::ImagePtr image, const TopicListing* source,
                                    const std::vector<Group>& groups, Limits& limits);
@@ -134,7 +132,7 @@ class GroupSync {
   OffsetHistory& remember(History& group, const client::TopicPartition& partition,
                           OffsetHistory& otherwise);
   io::Task<void> commit(Pass& pass, std::vector<Group>& groups);
-  io::Task<void> commit_share_starts(Pass& pass, Group& group, bool are_own);
+  io::Task<void> commit_share_starts(Pass& pass, Group& group);
   io::Task<void> follow_configs(Pass& pass, Group& group);
   io::Task<void> follow_configs_of_unused_groups(Pass& pass);
   io::Task<std::set<std::string>> list_unused_groups(Pass& pass);

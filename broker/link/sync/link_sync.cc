@@ -182,8 +182,6 @@ void LinkSync::stop() {
   clients_->shut_down();
 }
 
-void LinkSync::record(meta::Loss loss) { node_.loss_reports->record(std::move(loss)); }
-
 meta::ImagePtr LinkSync::image_for(const meta::Link& link) const {
   if (!follows_the_same(link, link_)) return nullptr;
   return node_.image();

@@ -22,7 +22,7 @@ namespace broker {
 // the brokers, and a link moves only when that broker comes or goes.
 base::BrokerId link_coordinator(const meta::Image& image, std::string_view link);
 
-class LinkSync : private SyncHost {
+class LinkSync : public SyncHost {
  public:
   // It calls `report_soon` when the controller should get its status before the next second.
   LinkSync(Node& node, std::string link, std::shared_ptr<LinkClients> clients, base::Random random,
@@ -46,7 +46,6 @@ class LinkSync : private SyncHost {
   const config::BrokerConfig& config() const override { return node_.config; }
   meta::ImagePtr image_for(const meta::Link& link) const override;
   io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) override;
-  void record(meta::Loss loss) override;
 
   io::Task<void> follow_topics(Term& term);
   io::Task<void> follow_groups(Term& term);

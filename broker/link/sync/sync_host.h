@@ -5,7 +5,6 @@
 #include "common/client/client.h"
 #include "common/config/broker_config.h"
 #include "common/meta/image.h"
-#include "common/meta/tier/loss.h"
 
 namespace proto {
 class SyncLinkReply;
@@ -26,8 +25,6 @@ class SyncHost {
   virtual meta::ImagePtr image_for(const meta::Link& link) const = 0;
   // Fills in who asks, calls the controller, and waits until the image has the changes.
   virtual io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) = 0;
-  // A loss that is known already is not stored again.
-  virtual void record(meta::Loss loss) = 0;
 };
 
 }  // namespace broker

@@ -183,7 +183,8 @@ struct ScriptedCluster {
     ++commit_count;
     before_commit();
     auto& stored = groups[request.group_id].offsets;
-    std::string present(group::kConditionalCommitPrefix);
+    const bool is_empty = groups[request.group_id].state == "Empty";
+    std::string present(is_empty ? group::kConditionalCommitPrefix : group::kBesideMembersPrefix);
     for (const auto& topic : request.topics)
       group::append_expected_offset(present, stored.contains(topic.name) ? stored[topic.name] : -1);
     const Code code = present == request.member_id ? Code::kNone : Code::kUnknownMemberId;
@@ -217,7 +218,6 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   client::Client& local() override { return local_; }
   const config::BrokerConfig& config() const override { return config_; }
   meta::ImagePtr image_for(const meta::Link&) const override { return here.image; }
-  void record(meta::Loss loss) override { losses.push_back(std::move(loss)); }
   io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) override {
     submitted.push_back(std::move(request));
     if (is_cut_off) co_return std::unexpected(client::Error{.what = "no controller answers"});
@@ -236,7 +236,6 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   TestLinkImage here;
   std::shared_ptr<config::SecurityConfig> security = std::make_shared<config::SecurityConfig>();
   std::vector<proto::SyncLinkRequest> submitted;
-  std::vector<meta::Loss> losses;
   bool is_cut_off = false;
   std::int64_t controller_offset = -1;
 
