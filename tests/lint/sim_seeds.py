@@ -21,7 +21,8 @@ FEWER = {"metadata-each-operation": 15, "node-moves": 5, "node-each-operation": 
          "client": 10, "registry": 10, "link": 7, "share": 4, "tiered-restore": 3, "tiered": 3,
          "tiered-each-operation": 2, "tiered-operations": 10, "tiered-failback": 3, "tiered-undo": 6,
          "tiered-owners": 6, "tiered-idle": 1, "slow-follower": 3, "absences": 7,
-         "refused-batch": 3, "replaced-coordinator": 5, "full-coordinators": 5}
+         "refused-batch": 3, "replaced-coordinator": 5, "full-coordinators": 5, "link-moved-groups": 10,
+         "product": 25}
 STORAGE = ("node", "metadata", "rot", "tiered", "damaged", "deletions", "lookups", "restores", "upgrade")  # Prefixes.
 SECONDS_MAX = 1200
 IS_SANITIZED = bool(os.environ.get("MOLDAU_SANITIZER"))

@@ -19,6 +19,7 @@
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
 #include "tests/sim/cluster/owners/owners_workload.h"
+#include "tests/sim/cluster/product/moved_groups.h"
 #include "tests/sim/cluster/product/product_workload.h"
 #include "tests/sim/cluster/restore/restore_workload.h"
 #include "tests/sim/cluster/share/share_workload.h"
@@ -73,6 +74,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"registry", sim::run_registry},
     {"share", sim::run_share},
     {"link", sim::run_link},
+    {"link-moved-groups", sim::run_moved_groups},
     {"product", sim::run_product},
     {"tiered-owners", sim::run_tiered_owners},
     {"tiered-idle", sim::run_tiered_idle},

@@ -14,6 +14,7 @@
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
 #include "tests/sim/cluster/owners/owners_workload.h"
+#include "tests/sim/cluster/product/moved_groups.h"
 #include "tests/sim/cluster/product/product_workload.h"
 #include "tests/sim/cluster/restore/restore_workload.h"
 #include "tests/sim/cluster/share/share_workload.h"
@@ -236,6 +237,9 @@ constexpr Defect kDefects[] = {
     {"share-group-skips-added-partitions", 9, sim::run_product},
     {"redrive-sends-aborted", 6, sim::run_product},
     {"share-window-counts-finished", 3, sim::run_product},
+    {"tier-backup-forgets-origins", 112, sim::run_product},
+    {"link-leaves-moved-groups", 1, sim::run_moved_groups},
+    {"link-starts-groups-early", 1, sim::run_moved_groups},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };

@@ -36,6 +36,12 @@ bool LinkCommands::set_paused(bool is_paused) {
   return is_done();
 }
 
+bool LinkCommands::select(std::vector<std::string> topics) {
+  link_.topics = std::move(topics);
+  alter_link(proto::AlterLinkRequest::UPDATE);
+  return target_.image().link(link_.name)->topics == link_.topics;
+}
+
 bool LinkCommands::remove() {
   alter_link(proto::AlterLinkRequest::DELETE);
   return target_.image().link(link_.name) == nullptr;

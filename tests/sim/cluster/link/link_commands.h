@@ -19,6 +19,7 @@ class LinkCommands {
   // These return whether the metadata is as wanted.
   bool create();
   bool set_paused(bool is_paused);
+  bool select(std::vector<std::string> topics);
   bool remove();
 
   std::optional<proto::DescribeLinksReply::Link> describe(bool all_partitions = false);
