@@ -48,7 +48,7 @@ void back_up_topic(const meta::Topic& topic, const meta::Image& image,
     out.set_replication_factor(std::max(out.replication_factor(), replicas));
     out.set_leader_epoch(std::max(out.leader_epoch(), partition.leader_epoch.value()));
   }
-  if (image.level() >= base::kLossLevel && !MUTANT("tier-backup-forgets-origins")) {
+  if (image.level() >= base::kLossLevel) {
     for (const std::uint32_t origin : meta::origins_of(topic, image)) out.add_origins(origin);
   }
   for (const auto& [key, value] : topic.configs) {

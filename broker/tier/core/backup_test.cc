@@ -10,6 +10,7 @@
 
 #include "common/base/level.h"
 #include "common/meta/apply.h"
+#include "common/meta/topic_origins.h"
 
 namespace broker::tier {
 namespace {
@@ -65,6 +66,24 @@ TEST(Backup, HasNothingThatNamesABrokerOrIsSecret) {
   for (const auto& record : metadata.records())
     saved.push_back(record.credential().user() + record.config().key());
   EXPECT_EQ(saved, (std::vector<std::string>{"alice", "for.all", "for.group"}));
+}
+
+// Goal: a mirror's source is saved behind its earlier origins, of which the oldest makes room.
+TEST(Backup, HasTheOriginsOfTopics) {
+  proto::Snapshot snapshot;
+  add_backup_test_topic("orders", 1, snapshot);
+  for (const std::uint32_t origin : {1U, 2U, 3U, 4U})
+    snapshot.mutable_records(0)->mutable_topic()->add_origins(origin);
+  auto* feature = snapshot.add_records()->mutable_feature();
+  feature->set_name("moldau.version");
+  feature->set_level(base::kLossLevel);
+  *snapshot.add_records()->mutable_link() =
+      meta::record_of(meta::Link{.name = "old", .source_cluster_id = "source"});
+  *snapshot.add_records()->mutable_mirror() = meta::record_of({0, 1}, meta::Mirror{.link = "old"});
+  const proto::Backup backup = backup_of(*meta::from_snapshot(snapshot).value());
+  const auto& origins = backup.metadata().topics(0).origins();
+  EXPECT_EQ(std::vector(origins.begin(), origins.end()),
+            (std::vector{2U, 3U, 4U, meta::origin_of_cluster("source")}));
 }
 
 TEST(Backup, RoundTripsAndDetectsEveryDamagedOrMissingByte) {

@@ -46,6 +46,7 @@ class AlterBucket : public Decide {
       topic->set_partitions(2);
       topic->set_replication_factor(3);
       topic->set_leader_epoch(5);
+      topic->add_origins(77);
     }
     auto* config = request.mutable_restored()->mutable_topics(0)->add_configs();
     config->set_key("remote.storage.enable");
@@ -104,6 +105,7 @@ TEST_F(AlterBucket, PlacesTopicsOnTheNewBrokersOnce) {
   EXPECT_EQ(image->topic("tiered")->tier.restored_epoch.value(), 5 + kRestoreEpochMargin);
   EXPECT_EQ(image->topic("local")->tier.restored_epoch.value(), 0);
   EXPECT_EQ(partition("local", 1).leader_epoch.value(), 5 + kRestoreEpochMargin);
+  EXPECT_EQ(image->topic("local")->origins, std::vector{77U});
   EXPECT_EQ(partition("local", 1).isr.size(), 2U);
   EXPECT_TRUE(alter_bucket(restoring_two_topics(), *image, random).records.empty());
 }

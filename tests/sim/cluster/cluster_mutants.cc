@@ -237,7 +237,6 @@ constexpr Defect kDefects[] = {
     {"share-group-skips-added-partitions", 9, sim::run_product},
     {"redrive-sends-aborted", 6, sim::run_product},
     {"share-window-counts-finished", 3, sim::run_product},
-    {"tier-backup-forgets-origins", 112, sim::run_product},
     {"link-leaves-moved-groups", 1, sim::run_moved_groups},
     {"link-starts-groups-early", 1, sim::run_moved_groups},
     // throttles
