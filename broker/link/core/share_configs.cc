@@ -202,10 +202,13 @@ bool ShareConfigCopy::names_local_topic() const {
   return !has_own_dead_letters_ && !has_moved_ && !dead_letter_origin(here_).empty();
 }
 
-bool ShareConfigCopy::needs_review(const meta::Image& image) const {
-  const std::string origin = dead_letter_origin(here_);
-  return enables_copies(here_) && (origin == kIndirectOrigin || origin != origin_) &&
-         would_expose_to_source(image, here_, effective_config(here_, config::kDeadLetterTopicKey));
+bool ShareConfigCopy::needs_review(const meta::Image& image, std::set<std::string> topics) const {
+  // A group without workers has no topics yet, so its dead-letter topic stands for them.
+  if (topics.empty()) topics.insert(effective_config(here_, config::kDeadLetterTopicKey));
+  return enables_copies(here_) && std::ranges::any_of(topics, [&](const std::string& name) {
+           const meta::Topic* topic = image.topic(name);
+           return topic != nullptr && topic->mirror && would_expose_to_source(image, here_, name);
+         });
 }
 
 bool ShareConfigCopy::is_adopted_by_source() const {

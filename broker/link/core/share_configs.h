@@ -48,9 +48,8 @@ class ShareConfigCopy {
 
   // Returns whether the link has named a dead-letter topic that somebody has created here since.
   bool names_local_topic() const;
-  // Returns whether a third cluster has configured the dead letters, so that the records of this
-  // link's topics would not be copied into them.
-  bool needs_review(const meta::Image& image) const;
+  // Returns whether the dead letters would refuse to copy from one of these topics of the link.
+  bool needs_review(const meta::Image& image, std::set<std::string> topics) const;
 
   // Returns the configs of the next request, or none if there is nothing to do. An empty value
   // deletes its config. Each request is about one config or about the dead letters, so that a

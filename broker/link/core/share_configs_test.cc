@@ -235,10 +235,10 @@ TEST_F(LinkShareConfigs, ExposeNothingToTheSourceOfTheSource) {
   link.source_cluster_id = "source";
   EXPECT_EQ(follow(source), original);
   EXPECT_TRUE(would_expose_to_source(*image, here, "jobs"));
-  EXPECT_TRUE(ShareConfigCopy(link, *image, {source}, here).needs_review(*image));
+  EXPECT_TRUE(ShareConfigCopy(link, *image, {source}, here).needs_review(*image, {"jobs"}));
   follow(original);
   EXPECT_FALSE(would_expose_to_source(*image, here, "jobs"));
-  EXPECT_FALSE(ShareConfigCopy(link, *image, {original}, here).needs_review(*image));
+  EXPECT_FALSE(ShareConfigCopy(link, *image, {original}, here).needs_review(*image, {"jobs"}));
 }
 
 // Goal: a former primary's dead letters stay its own when a reversal finds them unchanged.

@@ -23,13 +23,14 @@ constexpr const char* kNamesLocalTopic =
     "The link has copied it, and the topic of that name is now this cluster's own. Check who can "
     "read that topic, and then name another or delete moldau.link.copied.configs.";
 constexpr const char* kNeedsReview =
-    "It comes from a third cluster, so rejected jobs would wait here. Check who can read their "
-    "dead-letter topic, and delete the group's config moldau.link.copied.configs at the source or "
-    "here.";
+    "It may come from another cluster than the group's topics, so rejected jobs would wait here. "
+    "Check who can read their dead-letter topic, and delete the group's config "
+    "moldau.link.copied.configs: at the source if that has it, and otherwise here.";
 
 }  // namespace
 
-io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name, ConfigSync how) {
+io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name, ConfigSync how,
+                                                    std::set<std::string> topics) {
   const bool may_change = how != ConfigSync::kOnlyCompare;
   client::Try<void> result;
   std::set<std::string> named{config::kCopiedConfigsKey};
@@ -76,7 +77,7 @@ io::Task<client::Try<void>> GroupSync::copy_configs(Pass& pass, std::string name
   }
   if (how == ConfigSync::kAll && copy.names_local_topic())
     skip(config::kDeadLetterTopicKey, kNamesLocalTopic);
-  if (host_.config().security->has_authorizer && copy.needs_review(*image))
+  if (host_.config().security->has_authorizer && copy.needs_review(*image, std::move(topics)))
     skip(config::kDeadLetterCopyKey, kNeedsReview);
   for (const std::string& key : copy.differing_keys()) {
     skip(key, theirs->values.contains(key)
@@ -105,7 +106,7 @@ io::Task<void> GroupSync::follow_configs(Pass& pass, Group& group) {
         !is_promoted && std::ranges::all_of(group.here->shared_topics, is_mirror);
     how = has_only_mirrors ? ConfigSync::kAll : ConfigSync::kNoDeletions;
   }
-  group.has_failed_configs = !co_await copy_configs(pass, name, how);
+  group.has_failed_configs = !co_await copy_configs(pass, name, how, group.source.shared_topics);
 }
 
 io::Task<void> GroupSync::follow_configs_of_unused(Pass& pass, std::string name, ConfigSync how) {

@@ -138,7 +138,8 @@ class GroupSync {
   io::Task<std::set<std::string>> list_unused_groups(Pass& pass);
   io::Task<void> follow_configs_of_unused(Pass& pass, std::string name, ConfigSync how);
   // Names the configs that differ afterwards. It fails only if a later pass may do more.
-  io::Task<client::Try<void>> copy_configs(Pass& pass, std::string name, ConfigSync how);
+  io::Task<client::Try<void>> copy_configs(Pass& pass, std::string name, ConfigSync how,
+                                           std::set<std::string> topics = {});
   io::Task<void> count_members(Pass& pass);
   void finish(Pass& pass);
 
