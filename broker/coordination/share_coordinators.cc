@@ -103,8 +103,8 @@ void ShareShard::ask(share_state::Request request, io::Executor& back, Done done
       .wall_ms = node_.clock.wall_ms(),
       .partition_exists = partition_of(request.key, *node_.image()) != nullptr};
   // Only a group that has initialized the partition before names a start and keeps what exists.
-  if (request.keeps_existing && request.state.start && call.partition_exists &&
-      !core()->has_state(request.key)) {
+  if (request.keeps_existing && !request.state.is_followed && request.state.start &&
+      call.partition_exists && !core()->has_state(request.key)) {
     node_.diag.warn("share",
                     "the state of a share partition was lost, so its group reads it again from the "
                     "start of the log",

@@ -108,7 +108,8 @@ struct Request {
   Key key;
   State state;  // Each operation uses the fields that its description names.
   // An initialization with this flag succeeds without a change if any state exists, so that it can
-  // be repeated at any time.
+  // be repeated at any time. Together with `is_followed`, it keeps only what workers have done from
+  // `start` on, and otherwise acts as it does without the flag.
   bool keeps_existing = false;
   // A write with this flag replaces the start and all batches, as after a truncation of the log.
   bool replaces = false;

@@ -53,6 +53,24 @@ wire::Error not_committed_in_time() {
           .message = "a write to __share_group_state was not committed in time"};
 }
 
+bool is_used_from(const State& state, std::optional<base::Offset> start) {
+  return !state.is_followed &&
+         (state.start > start || (!state.batches.empty() && state.batches.back().last >= start));
+}
+
+// The new state epoch makes the leader load the state again.
+void advance_start(State& state, const State& asked) {
+  state.state_epoch = asked.state_epoch;
+  state.start = asked.start;
+  state.batches = merge(state.batches, {}, asked.start);
+  std::int64_t finished = 0;
+  for (const StateBatch& batch : state.batches) {
+    if (batch.state == DeliveryState::kAcknowledged || batch.state == DeliveryState::kArchived)
+      finished += batch.last - batch.first + 1;
+  }
+  state.complete_count = static_cast<std::int32_t>(std::min<std::int64_t>(finished, INT32_MAX));
+}
+
 }  // namespace
 
 void ShareCoordinator::replay(base::BytesView key, std::optional<base::BytesView> value) {
@@ -144,10 +162,16 @@ Result ShareCoordinator::initialize(const Call& call, const Request& request, Ou
   Snapshot& current = at->second.current;
   if (is_new) {
     current.epoch = -1;
-  } else if (const State epoch{.state_epoch = current.state.state_epoch}; request.keeps_existing) {
+  } else if (const State epoch{.state_epoch = current.state.state_epoch};
+             request.keeps_existing && !asked.is_followed) {
     return {.state = epoch};
   } else if (asked.state_epoch != kAnyEpoch && asked.state_epoch < epoch.state_epoch) {
     return fenced(ErrorCode::kFencedStateEpoch, epoch);
+  } else if (request.keeps_existing && is_used_from(current.state, asked.start)) {
+    if (current.state.start >= asked.start) return {.state = epoch};
+    advance_start(current.state, asked);
+    save_snapshot(request.key, at->second, call.wall_ms, out);
+    return {.state = {.state_epoch = asked.state_epoch}};
   }
   current.state = {.state_epoch = asked.state_epoch,
                    .leader_epoch = base::LeaderEpoch(0),

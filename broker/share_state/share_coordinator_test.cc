@@ -274,5 +274,30 @@ TEST_F(ShareCoordinatorTest, KeepsTheRecordEpochOfTheWriteThatReachesFurthest) {
   EXPECT_EQ(epoch_after(write_of(1, 0, 20), -1), -1);
 }
 
+// Goal: a link raises the start, but does not undo what a worker has done since the link looked.
+TEST_F(ShareCoordinatorTest, ALinkKeepsTheProgressOfWorkers) {
+  const auto follow = [&](std::int32_t epoch, std::int64_t start) {
+    ask({.operation = Operation::kInitialize,
+         .state = {.state_epoch = epoch, .start = Offset(start), .is_followed = true},
+         .keeps_existing = true});
+    reload();
+    return read().state;
+  };
+  follow(1, 2);
+  EXPECT_EQ(follow(2, 3).start, Offset(3));
+  const StateBatch done{Offset(8), Offset(9), DeliveryState::kAcknowledged, 1};
+  ask({.operation = Operation::kWrite,
+       .state = {.state_epoch = 2,
+                 .leader_epoch = LeaderEpoch(0),
+                 .start = Offset(5),
+                 .batches = {done}}});
+  EXPECT_EQ(follow(3, 4).start, Offset(5));
+  const State raised = follow(4, 7);
+  EXPECT_EQ(raised.start, Offset(7));
+  EXPECT_EQ(raised.batches, std::vector{done});
+  EXPECT_EQ(raised.complete_count, 2);
+  EXPECT_TRUE(follow(5, 10).batches.empty());
+}
+
 }  // namespace
 }  // namespace broker::share_state

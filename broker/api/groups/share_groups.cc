@@ -141,6 +141,7 @@ void alter_share_group_offsets(Context& context, const wire::AlterShareGroupOffs
   ShareResponse response;
   group::ResetShareOffsets reset{.group_id = request.group_id};
   reset.is_followed = request.moldau_is_followed && image->level() >= base::kLossLevel;
+  reset.keeps_progress = reset.is_followed && request.moldau_keeps_progress;
   for (const auto& asked : request.topics) {
     const meta::Topic* topic = image->topic(asked.topic_name);
     auto& result = response.responses.emplace_back();

@@ -60,7 +60,8 @@ struct SubscribeShareGroup {
 struct ResetShareOffsets {
   std::string group_id;
   std::map<PartitionId, std::int64_t> start_offsets;
-  bool is_followed = false;  // A cluster link has copied the offsets.
+  bool is_followed = false;     // A cluster link has copied the offsets.
+  bool keeps_progress = false;  // What workers have done from these offsets on stays.
 };
 struct DeleteShareOffsets {
   std::string group_id;

@@ -58,7 +58,7 @@ ShareStateWork plan_state_change(const StateChange& change, const Topics& topics
     for (std::int32_t i = 0; i < topic.partitions; ++i)
       work.to_initialize[{topic.id, i}] = known.start_of(i);
   } else if (const auto* reset = std::get_if<ResetShareOffsets>(&change)) {
-    work.keeps_existing = false;
+    work.keeps_existing = reset->keeps_progress;
     work.is_followed = reset->is_followed;
     work.to_initialize = reset->start_offsets;
     for (const auto& [at, start_] : reset->start_offsets) {
@@ -187,7 +187,8 @@ void ShareStateRules::start(const std::string& group_id, Request request, Turn& 
   SharedTopics next = current_topics(*group, topics);
   running.work = plan_state_change(*running.change, topics, next, running.refused);
   // A higher state epoch fences the leaders that still have the earlier state.
-  if (!running.work.keeps_existing && !running.work.is_empty()) group->raise_epoch(records);
+  if (std::holds_alternative<ResetShareOffsets>(*running.change) && !running.work.is_empty())
+    group->raise_epoch(records);
   store_shared_topics(*group, next, turn, records);
   log_.append_in_parts(*group, std::move(records), turn);
   if (running.work.is_empty()) return finish(*group, running, {}, turn);

@@ -96,14 +96,18 @@ void GroupSync::Group::report_only_first_offsets() {
   }
 }
 
-// This has no condition. If a worker without membership comes in between, it repeats some records.
+// A worker without membership may have come in between, so a start that rises keeps its progress.
 io::Task<void> GroupSync::commit_share_starts(Pass& pass, Group& group) {
   // A topic that a member reads is refused, and must not hold back the others.
-  std::map<std::pair<bool, std::string>, client::Positions> requests;
+  std::map<std::pair<ShareStartKind, std::string>, client::Positions> requests;
   for (const Group::Commit& each : group.commits) {
     const std::string topic = group.has_members ? each.partition.first : "";
-    if (each.offset.offset != each.expected)
-      requests[{each.is_own, topic}][each.partition] = each.offset.offset;
+    auto kind = each.rises() ? ShareStartKind::kRaised : ShareStartKind::kMarked;
+    if (!each.is_own) kind = ShareStartKind::kUnmarked;
+    // A takeover also sets the same start again, to forget which later jobs are finished.
+    const bool is_taken_over = dropped_from_.contains(each.partition.first);
+    if (each.offset.offset != each.expected || is_taken_over)
+      requests[{kind, topic}][each.partition] = each.offset.offset;
   }
   for (const auto& [key, starts] : requests) {
     const auto done = co_await set_share_starts(host_.local(), group.here->coordinator,

@@ -155,12 +155,17 @@ bool GroupSync::Group::align(Commit& commit, const GroupOffsets& theirs, std::in
     commit.offset = {.offset = std::min(offset, start),
                      .metadata = std::string(kRewoundOffsetMetadata)};
     commit.is_own = !status.is_share;
-    return false;
+    return status.is_share;
   }
   // An offset without a leader epoch may be one that the link has written since the takeover. It is
   // lowered no further than to where following the source would put it.
   if (here->committed.at(commit.partition).leader_epoch < 0) offset = std::max(offset, end);
   offset = std::min(offset, at_source->second.offset);
+  // The results of jobs that are finished above a share group's start may be dropped too.
+  if (status.is_share && !here->followed.contains(commit.partition)) {
+    offset = std::min(offset, commit.expected);
+    return true;
+  }
   // Members from before the takeover must not make a group that is behind count as moved.
   return listed_here->state != "Empty" && at_source->second.offset > commit.expected;
 }

@@ -19,8 +19,11 @@ namespace broker {
 
 io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t coordinator,
                                              std::string group, client::Positions starts,
-                                             bool is_marked) {
-  wire::AlterShareGroupOffsetsRequest request{.group_id = group, .moldau_is_followed = is_marked};
+                                             ShareStartKind kind) {
+  wire::AlterShareGroupOffsetsRequest request{
+      .group_id = group,
+      .moldau_is_followed = kind != ShareStartKind::kUnmarked,
+      .moldau_keeps_progress = kind == ShareStartKind::kRaised};
   for (const auto& [partition, start] : starts) {
     if (request.topics.empty() || request.topics.back().topic_name != partition.first)
       request.topics.push_back({.topic_name = partition.first});

@@ -12,11 +12,16 @@
 
 namespace broker {
 
-// Sets start offsets in one attempt. The offset -1 removes a start. It fails
-// with NON_EMPTY_GROUP while the group has members. The client outlives the task.
+enum class ShareStartKind : std::uint8_t {
+  kUnmarked,
+  kMarked,
+  kRaised,  // It is marked too, unless workers have got records from there on, whose states stay.
+};
+// Sets start offsets in one attempt. The offset -1 removes a start. It fails with NON_EMPTY_GROUP
+// while members read the topic, or without a mark any topic. The client outlives the task.
 io::Task<client::Try<void>> set_share_starts(client::Client& local, std::int32_t coordinator,
                                              std::string group, client::Positions starts,
-                                             bool is_marked = true);
+                                             ShareStartKind kind = ShareStartKind::kMarked);
 
 // The list is empty if the source lacks the API.
 io::Task<client::Try<std::vector<std::string>>> list_configured_groups(client::Client& source);
