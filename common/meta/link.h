@@ -39,6 +39,7 @@ struct Link {
   bool tier_mirrors = false;
   std::int64_t groups_ahead_since = 0;
   std::int64_t early_failover_at = 0;
+  std::int64_t first_offsets_since = 0;
   friend bool operator==(const Link&, const Link&) = default;
 };
 using Links = std::map<std::string, Link, std::less<>>;

@@ -32,7 +32,8 @@ Link link_of(const proto::LinkRecord& record) {
           .retired_topics = list(record.retired_topics()),
           .tier_mirrors = record.tier_mirrors(),
           .groups_ahead_since = record.groups_ahead_since(),
-          .early_failover_at = record.early_failover_at()};
+          .early_failover_at = record.early_failover_at(),
+          .first_offsets_since = record.first_offsets_since()};
 }
 
 proto::LinkRecord record_of(const Link& link) {
@@ -47,6 +48,7 @@ proto::LinkRecord record_of(const Link& link) {
   record.set_acls(link.acls);
   record.set_forward_writes(link.forward_writes);
   record.set_tier_mirrors(link.tier_mirrors);
+  record.set_first_offsets_since(link.first_offsets_since);
   record.set_groups_ahead_since(link.groups_ahead_since);
   record.set_early_failover_at(link.early_failover_at);
   record.set_bytes_per_second(link.bytes_per_second);

@@ -186,7 +186,7 @@ constexpr auto kRows = std::to_array<Row>({
      "The group is subscribed to that topic."},
     {ErrorCode::kInvalidRecord, "INVALID_RECORD", false, "A record of the batch is invalid."},
     {ErrorCode::kUnstableOffsetCommit, "UNSTABLE_OFFSET_COMMIT", true,
-     "The offset waits for an unfinished transaction, or for the leader of a mirrored partition."},
+     "The offset waits for an unfinished transaction, or for a mirror: see `moldau link status`."},
     {ErrorCode::kThrottlingQuotaExceeded, "THROTTLING_QUOTA_EXCEEDED", true,
      "A quota is exceeded."},
     {ErrorCode::kProducerFenced, "PRODUCER_FENCED", false,

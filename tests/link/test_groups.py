@@ -111,7 +111,7 @@ def mirror_a_topic_of_a_moved_group(sites: Sites) -> None:
     link.run("verify")
     link.run("promote", "--yes")
     reader.stop()
-    equal([each.offset for each in reader.records if each.topic == "later"][-6:], list(range(2, 8)), "the backlog")
+    equal([each.offset for each in reader.records if each.topic == "later"], list(range(2, 8)), "the backlog")
     equal(losses(sites, b), [], "the losses")
 
 

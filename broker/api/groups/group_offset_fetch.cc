@@ -110,10 +110,15 @@ bool is_rewound(const group::FetchedOffset& offset) {
   return offset.is_followed && offset.metadata == kRewoundOffsetMetadata;
 }
 
+bool is_provisional(const group::FetchedOffset& offset) {
+  return offset.is_followed && offset.metadata == kProvisionalOffsetMetadata;
+}
+
 bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
   const auto& [topic, index] = offset.at;
   if (image.partition(topic, index) == nullptr || !image.topic(topic)->mirror) return false;
-  return is_rewound(offset) || may_be_held(image, {topic, index}, offset.leader_epoch);
+  return is_rewound(offset) || is_provisional(offset) ||
+         may_be_held(image, {topic, index}, offset.leader_epoch);
 }
 
 ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) {
@@ -122,7 +127,9 @@ ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) 
           .committed_leader_epoch = offset.is_followed && !asked.wants_followed
                                         ? std::max(offset.leader_epoch, -1)
                                         : offset.leader_epoch,
-          .metadata = is_rewound(offset) && !asked.wants_followed ? "" : offset.metadata,
+          .metadata = (is_rewound(offset) || is_provisional(offset)) && !asked.wants_followed
+                          ? ""
+                          : offset.metadata,
           .error_code = offset.error,
           .moldau_is_followed = asked.wants_followed && offset.is_followed};
 }
@@ -193,7 +200,7 @@ void raise_to_log_start(Node& node, const Asked& asked, std::int64_t start,
   // A group that had lost its place before the copy began behaves as it did at the source.
   const meta::Mirror& mirror = *image->topic(held.at.topic)->mirror;
   const auto index = static_cast<std::size_t>(held.at.partition);
-  if (held.leader_epoch != kHeldOffsetEpoch && mirror.created_ms > 0 &&
+  if (held.leader_epoch != kHeldOffsetEpoch && !is_provisional(held) && mirror.created_ms > 0 &&
       index < mirror.first_offsets.size() && held.offset < mirror.first_offsets[index])
     return;
   held.offset = start;
@@ -247,11 +254,21 @@ std::vector<FirstOffsetQuery> first_offset_queries(const Asked& asked, const Gro
 }
 
 // Consumers ask again after either error.
-void refuse_missing(const Asked& asked, group::FetchedOffsets& fetched) {
-  if (!asked.require_stable) fetched.error = ErrorCode::kCoordinatorLoadInProgress;
+void refuse_for_now(const Asked& asked, group::FetchedOffsets& fetched, const auto& is_refused) {
   for (group::FetchedOffset& each : fetched.partitions) {
-    if (is_missing(each)) each.error = ErrorCode::kUnstableOffsetCommit;
+    if (!is_refused(each)) continue;
+    each = {.at = each.at, .topic_id = each.topic_id, .error = ErrorCode::kUnstableOffsetCommit};
+    if (!asked.require_stable) fetched.error = ErrorCode::kCoordinatorLoadInProgress;
   }
+}
+
+void refuse_provisional(const meta::Image& latest, const Asked& asked, GroupAnswer& answer) {
+  if (!answer || asked.wants_followed || !asked.request.topics) return;
+  refuse_for_now(asked, std::get<group::FetchedOffsets>(*answer), [&](const auto& each) {
+    return is_provisional(each) &&
+           (replaces_provisional_offset(*asked.image, asked.request.group_id, each.at.topic) ||
+            replaces_provisional_offset(latest, asked.request.group_id, each.at.topic));
+  });
 }
 
 struct Pending : std::enable_shared_from_this<Pending> {
@@ -266,7 +283,7 @@ struct Pending : std::enable_shared_from_this<Pending> {
     auto next = [self = shared_from_this(), place, asked = std::move(asked),
                  answer = std::move(answer), rest = std::move(queries)](bool is_expected) mutable {
       if (is_expected) {
-        refuse_missing(asked, std::get<group::FetchedOffsets>(*answer));
+        refuse_for_now(asked, std::get<group::FetchedOffsets>(*answer), is_missing);
         rest.clear();
       }
       self->check_missing(place, std::move(asked), std::move(answer), std::move(rest));
@@ -337,6 +354,7 @@ void ask_confirmed(Node& node, const GroupCaller& caller, AskedTogether together
     group::FetchOffsets fetch = to_fetch(asked);
     auto done = [all, i, is_refused, kept = std::move(asked)](GroupAnswer answer) mutable {
       if (answer && is_refused) answer = std::unexpected(ErrorCode::kNotCoordinator);
+      refuse_provisional(*all->node.image(), kept, answer);
       auto queries = first_offset_queries(kept, answer);
       all->check_missing(i, std::move(kept), std::move(answer), std::move(queries));
     };

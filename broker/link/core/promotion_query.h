@@ -33,6 +33,14 @@ inline constexpr std::int32_t kHeldOffsetEpoch = -2;
 // An offset has this metadata if a reversal has set it to the first record. It then stays although
 // the source lacks it, and rises with the log's start. Consumers do not see the metadata.
 inline constexpr std::string_view kRewoundOffsetMetadata = "moldau-rewound";
+// A first offset has this metadata while it only stands in for one that the mirror has not reached.
+// Retention could pass a consumer that started there, and auto.offset.reset would then skip its
+// real backlog. So it is meant for a failover, and consumers of the mirror wait.
+inline constexpr std::string_view kProvisionalOffsetMetadata = "moldau-provisional";
+
+// Returns whether a link is still going to replace the group's provisional offset in the topic.
+bool replaces_provisional_offset(const meta::Image& image, std::string_view group,
+                                 std::string_view topic);
 
 // Returns whether an offset that a link has committed may lie beyond the promotion, now or after
 // the election that a partition without a leader may need. A planned promotion has checked the

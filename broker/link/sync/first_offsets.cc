@@ -51,7 +51,7 @@ void FirstOffsetQuery::add(const client::TopicPartition& partition) {
   if (topic != nullptr && !(topic->is_mirror() && is_topic_of(settings, topic))) return;
   if (image->partition(partition.first, partition.second) == nullptr) {
     unknown.insert(partition);
-  } else if (settings.groups_ahead_since != 0 || image->level() < base::kLossLevel) {
+  } else if (settings.first_offsets_since != 0 || image->level() < base::kLossLevel) {
     mirrored.insert(partition);
   }
 }

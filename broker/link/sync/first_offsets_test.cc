@@ -46,7 +46,7 @@ TEST_F(LinkFirstOffsets, WaitsForASilentSourceOnlyWhileOffsetsMayBeMissing) {
   there.groups["g"].error = wire::ErrorCode::kCoordinatorLoadInProgress;
   here.finalize();
   EXPECT_FALSE(expects("later"));
-  here.link.groups_ahead_since = 7;
+  here.link.first_offsets_since = 7;
   here.store_link();
   EXPECT_TRUE(expects("later"));
   there.groups["g"].error = wire::ErrorCode::kGroupAuthorizationFailed;

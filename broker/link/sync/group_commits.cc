@@ -68,34 +68,6 @@ std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
   return all;
 }
 
-bool GroupSync::Group::lacks_first_offset() const {
-  if (!here) return true;
-  std::set<client::TopicPartition> lacking = source.unstable;
-  for (const auto& [partition, offset] : source.committed) {
-    if (status.behind_on.contains(partition.first) ||
-        status.awaits_transactions_on.contains(partition.first))
-      lacking.insert(partition);
-  }
-  for (const Commit& each : commits) {
-    if (!has_failed_commit) lacking.erase(each.partition);
-  }
-  return std::ranges::any_of(lacking,
-                             [&](const auto& each) { return !here->committed.contains(each); });
-}
-
-void GroupSync::Group::report_only_first_offsets() {
-  if (!here) return;
-  std::set<std::string> lacking;
-  for (const auto& [partition, offset] : source.committed) {
-    if (!here->committed.contains(partition)) lacking.insert(partition.first);
-  }
-  for (std::set<std::string>* topics : {&status.behind_on, &status.awaits_transactions_on})
-    std::erase_if(*topics, [&](const std::string& topic) { return !lacking.contains(topic); });
-  for (const client::TopicPartition& partition : source.unstable) {
-    if (!here->committed.contains(partition)) status.behind_on.insert(partition.first);
-  }
-}
-
 // A worker without membership may have come in between, so a start that rises keeps its progress.
 io::Task<void> GroupSync::commit_share_starts(Pass& pass, Group& group) {
   // A topic that a member reads is refused, and must not hold back the others.

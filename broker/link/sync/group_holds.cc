@@ -62,17 +62,18 @@ io::Task<void> GroupSync::report_groups_ahead(Pass& pass) {
 
 io::Task<void> GroupSync::confirm_results(Pass& pass) {
   const meta::ImagePtr image = host_.image_for(pass.link);
-  if (ahead_since_ == 0 || is_ahead_unreported_ || pass.lacks_first_offsets || image == nullptr ||
-      is_promoted_link(pass.link, *image)) {
+  if (pass.lacks_first_offsets || image == nullptr || is_promoted_link(pass.link, *image))
     co_return;
-  }
-  if (!pass.followed.empty()) {
+  bool has_results = ahead_since_ != 0 && !is_ahead_unreported_ && !pass.has_provisional_offsets;
+  if (has_results && !pass.followed.empty()) {
     if (!pass.has_looked) co_await look_at_ends(pass);
-    if (barrier_.passed_look() < ahead_look_) co_return;
+    has_results = barrier_.passed_look() >= ahead_look_;
   }
+  if (!has_results && pass.link.first_offsets_since == 0) co_return;
   proto::SyncLinkRequest request;
   request.set_source_cluster_id(pass.link.source_cluster_id);
-  request.set_caught_up_with(ahead_since_);
+  request.set_first_offsets_with(pass.link.first_offsets_since);
+  if (has_results) request.set_caught_up_with(ahead_since_);
   std::ignore = co_await host_.submit(std::move(request));  // The next pass repeats it.
 }
 
@@ -132,6 +133,7 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
     const client::TopicPartition& partition = each.partition;
     FollowedOffset allowed{.offset = each.needs_results() ? starts.at(partition).value_or(-1)
                                                           : INT64_MAX};
+    if (group.unstarted.contains(partition)) allowed.metadata = kProvisionalOffsetMetadata;
     if (const auto at = passed.offsets.find(partition);
         at != passed.offsets.end() && at->second.offset >= allowed.offset) {
       allowed = at->second;

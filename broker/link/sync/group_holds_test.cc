@@ -279,6 +279,23 @@ TEST_F(LinkGroupHolds, NamesAGroupWithoutAFirstOffset) {
   EXPECT_TRUE(groups->report().skipped.empty());
 }
 
+// Goal: a moved group's first offset is provisional until it is one that the source has had.
+TEST_F(LinkGroupHolds, GivesAMovedGroupNoEarlierFirstOffset) {
+  ours.groups["g"].state = "Stable";
+  ours.topic_ends["in"] = 10;
+  EXPECT_EQ(pass_at(20), ours.start);
+  EXPECT_EQ(ours.groups["g"].metadata, "moldau-provisional");
+  EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("consumers of in wait"));
+  ours.topic_ends["in"] = 100;
+  there.topic_ends["in"] = 200;
+  EXPECT_EQ(pass(), 10);
+  EXPECT_EQ(ours.groups["g"].metadata, "moldau-provisional");
+  ours.topic_ends["in"] = 200;
+  EXPECT_EQ(pass(), 20);
+  EXPECT_EQ(ours.groups["g"].metadata, "");
+  EXPECT_TRUE(groups->report().skipped.empty());
+}
+
 // Goal: a group with members follows until they commit, and only its first offset is waited for.
 TEST_F(LinkGroupHolds, FollowsAMovedGroupWhereItHasNotCommitted) {
   ours.groups["g"].state = "Stable";

@@ -62,6 +62,8 @@ struct GroupSync::Group {
   const admin::ListedGroup* listed_here = nullptr;
   std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
   std::vector<Commit> commits;       // They are sorted by partition, but removals come last.
+  // In these partitions, an offset below the source's is only provisional.
+  std::set<client::TopicPartition> unstarted;
   bool has_failed_commit = false;
   bool has_failed_configs = false;
   bool has_members = false;  // It is followed beside its members here. A takeover leaves it unset.
@@ -83,6 +85,13 @@ struct GroupSync::Group {
   void find_replays(std::optional<Waiting>& waiting);
   // Returns whether the step has left it without an offset that it should have.
   bool lacks_first_offset() const;
+  // Gives `wanted` or takes from it the metadata of a provisional offset.
+  void mark_provisional(const client::TopicPartition& partition, bool is_short,
+                        FollowedOffset& wanted) const;
+  // Fills `unstarted`.
+  void find_unstarted(const meta::Image& image, const Limits& limits, bool has_had_members);
+  // Returns a partition in which the step has left it with a provisional offset.
+  std::optional<client::TopicPartition> provisional_partition() const;
   // A promotion waits only for the first offsets of a group that has moved, which may still have
   // members at the source too.
   void report_only_first_offsets();
@@ -118,6 +127,7 @@ struct GroupSync::Pass {
   bool is_complete = true;
   bool has_looked = false;
   bool lacks_first_offsets = false;
+  bool has_provisional_offsets = false;
   client::FirstError errors;
 
   void skip(const std::string& name, std::string reason, const char* kind = "group") {

@@ -76,6 +76,7 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
   for (Group& group : groups) {
     if (!group.here) continue;
     if (limits) {
+      group.find_unstarted(*image, *limits, histories_[group.status.name].has_had_members);
       decide(pass, *image, *limits, group);
       remove_gone_offsets(*limits, group);
     } else {
@@ -85,18 +86,11 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
   co_await await_results(pass, image, groups);
   co_await commit(pass, groups);
   for (Group& group : groups) {
-    if (group.lacks_first_offset() && !group.status.is_held) {
-      pass.lacks_first_offsets = true;
-      if (ahead_since_ == 0) is_ahead_unreported_ = true;
-      pass.skip(group.status.name,
-                "It may have no offset here yet in a partition. Its consumers wait for that "
-                "offset, and after a failover they would start by their auto.offset.reset.");
-    }
-    if (group.has_members) group.report_only_first_offsets();
+    report_first_offsets(pass, group);
     if (group.has_failed_configs) group.mark_all_behind();
     pass.followed.push_back(std::move(group.status));
   }
-  if (pass.lacks_first_offsets) co_await report_groups_ahead(pass);
+  if (pass.lacks_first_offsets || pass.has_provisional_offsets) co_await report_groups_ahead(pass);
 }
 
 void GroupSync::Group::add_differences(client::Positions& largest,
@@ -233,6 +227,10 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
       group.status.behind_on.insert(topic);
       continue;
     }
+    const bool is_short = wanted.offset < source.offset && here.offset < source.offset &&
+                          !limit->second.is_final &&
+                          !is_beyond_source(limits.source_ends, partition, source.offset);
+    group.mark_provisional(partition, is_short, wanted);
     sighting.here = has_offset ? &here : nullptr;
     sighting.wanted = &wanted;
     sighting.is_promoted = !image.topic(topic)->is_mirror();
@@ -244,9 +242,6 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     const OffsetHistory::Step step = group.take_step(partition, history, sighting);
     const bool follows = step == OffsetHistory::Step::kCommit || step == OffsetHistory::Step::kWait;
     const bool is_lowered = follows && wanted.offset < here.offset;
-    const bool is_short = wanted.offset < source.offset && here.offset < source.offset &&
-                          !limit->second.is_final &&
-                          !is_beyond_source(limits.source_ends, partition, source.offset);
     if (!follows && here.offset != wanted.offset) group.status.has_moved = true;
     if (is_lowered || is_short) group.status.behind_on.insert(topic);
   }

@@ -145,7 +145,7 @@ Verdict<void> create_link(const proto::LinkRecord& link, const meta::Image& imag
   // The conversion drops `removed`, and the fields that this release does not know.
   meta::Link created = meta::link_of(link);
   created.retired_topics.clear();
-  created.groups_ahead_since = created.early_failover_at = 0;
+  created.groups_ahead_since = created.early_failover_at = created.first_offsets_since = 0;
   *out.emplace_back().mutable_link() = meta::record_of(created);
   return {};
 }
@@ -171,6 +171,7 @@ Verdict<void> update_link(const proto::LinkRecord& link, const meta::Image& imag
   }
   after.source_cluster_id = (*before)->source_cluster_id;
   after.retired_topics = (*before)->retired_topics;
+  after.first_offsets_since = (*before)->first_offsets_since;
   after.groups_ahead_since = (*before)->groups_ahead_since;
   after.early_failover_at = (*before)->early_failover_at;
   if (after != **before) *out.emplace_back().mutable_link() = meta::record_of(after);

@@ -17,6 +17,8 @@ meta::Link link_after_sync(meta::Link link, const proto::SyncLinkRequest& reques
   link.source_cluster_id = request.source_cluster_id();
   if (request.caught_up_with() == link.groups_ahead_since) link.groups_ahead_since = 0;
   if (adds_partitions || request.are_groups_ahead()) mark_groups_ahead(link, image);
+  if (request.first_offsets_with() == link.first_offsets_since) link.first_offsets_since = 0;
+  if (adds_partitions) link.first_offsets_since = link.groups_ahead_since;
   return link;
 }
 

@@ -41,6 +41,19 @@ TEST_F(GroupsAhead, OutlastsOldConfirmationsAndUpdates) {
   EXPECT_GT(stored().early_failover_at, first);
 }
 
+// Goal: first offsets are complete before the copy is, but not by an outdated confirmation.
+TEST_F(GroupsAhead, TracksFirstOffsetsByThemselves) {
+  auto request = sync_request();
+  request.set_first_offsets_with(stored().first_offsets_since);
+  sync(request);
+  EXPECT_EQ(stored().first_offsets_since, 0);
+  EXPECT_NE(stored().groups_ahead_since, 0);
+  sync(source_topic("later"));
+  sync(request);
+  update();
+  EXPECT_NE(stored().first_offsets_since, 0);
+}
+
 // Goal: a resync counts, because it may drop results.
 TEST_F(GroupsAhead, BeginsWithAResync) {
   catch_up_with(stored().groups_ahead_since);

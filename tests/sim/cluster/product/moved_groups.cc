@@ -39,7 +39,9 @@ class MovedConsumer final : public Application {
     const std::map<std::string, std::vector<std::int32_t>> asked{{late_.first, {late_.second}}};
     const auto offsets = co_await client::fetch_start_offsets(kafka_, kCopierGroup, asked);
     CO_RETURN_IF_ERROR(offsets);
-    if (offsets->empty() || offsets->at(late_).offset > kFirstUnread) {
+    // From an earlier offset, retention could send it to the end.
+    if (offsets->empty() ||
+        offsets->at(late_).offset != (late_.first == kJobs ? kFirstUnread : 0)) {
       facts_.wrong("a consumer of a moved group may skip records");
     } else {
       start = offsets->at(late_).offset;
@@ -126,6 +128,7 @@ void move_groups(Deployment& run) {
   Region& target = run.add_region();
   run.set_regions(source, &target);
   set_up_backlogs(run, source);
+  if (run.random.chance(1, 2)) source.delete_records(kJobs, 0, kFirstUnread - 1);
   LinkCommands link(source, target, {.name = "old", .topics = {kOrders}, .groups = {"*"}});
   run.await("the link does not catch up", [&] {
     if (!link.create() || target.image().topic(kOrders) == nullptr) return "it has no mirror";
