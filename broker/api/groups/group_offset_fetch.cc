@@ -5,13 +5,12 @@
 #include <set>
 #include <utility>
 
+#include "broker/api/groups/copied_offsets.h"
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "broker/link/links.h"
 #include "broker/link/promotion_lookup.h"
-#include "broker/membership/loss_reports.h"
 #include "broker/replication/epoch_check.h"
-#include "common/meta/topic_name.h"
 #include "common/wire/msg/offset_fetch_request.h"
 #include "common/wire/msg/offset_fetch_response.h"
 
@@ -19,6 +18,7 @@ namespace broker::api {
 namespace {
 
 using wire::ErrorCode;
+using Asked = AskedOffsets;
 using RequestGroup = wire::OffsetFetchRequest::OffsetFetchRequestGroup;
 using ResponseGroup = wire::OffsetFetchResponse::OffsetFetchResponseGroup;
 using ResponseTopic = wire::OffsetFetchResponse::OffsetFetchResponseTopics;
@@ -26,7 +26,6 @@ using ResponsePartition = wire::OffsetFetchResponse::OffsetFetchResponsePartitio
 
 constexpr std::int16_t kTopLevelErrorSince = 2;
 constexpr std::int16_t kBatchSince = 8;
-constexpr std::int16_t kTopicIdSince = 10;
 
 ResponsePartition nothing(std::int32_t partition, ErrorCode error) {
   return {.partition_index = partition,
@@ -67,26 +66,6 @@ wire::OffsetFetchResponse flattened(const wire::OffsetFetchResponse& batch) {
   return out;
 }
 
-// One group's part of the request on its way.
-struct Asked {
-  RequestGroup request;
-  std::int16_t version = 0;
-  meta::ImagePtr image;
-  bool require_stable = false;
-  // A link reads the offsets as they are stored, with their marks, in order to replace them.
-  bool wants_followed = false;
-
-  bool by_id() const { return version >= kTopicIdSince; }
-  const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
-    return by_id() ? image->topic(topic.topic_id) : image->topic(topic.name);
-  }
-  // By name an offset may be read though its topic is gone or not known here yet. But a name that
-  // no topic can have is not copied for each of its partitions.
-  bool may_have_offsets(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
-    return by_id() ? find(topic) != nullptr : !meta::why_bad_topic_name(topic.name);
-  }
-};
-
 group::FetchOffsets to_fetch(const Asked& asked) {
   group::FetchOffsets fetch{.group_id = asked.request.group_id,
                             .all = !asked.request.topics.has_value(),
@@ -106,30 +85,13 @@ group::FetchOffsets to_fetch(const Asked& asked) {
   return fetch;
 }
 
-bool is_rewound(const group::FetchedOffset& offset) {
-  return offset.is_followed && offset.metadata == kRewoundOffsetMetadata;
-}
-
-bool is_provisional(const group::FetchedOffset& offset) {
-  return offset.is_followed && offset.metadata == kProvisionalOffsetMetadata;
-}
-
-bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
-  const auto& [topic, index] = offset.at;
-  if (image.partition(topic, index) == nullptr || !image.topic(topic)->mirror) return false;
-  return is_rewound(offset) || is_provisional(offset) ||
-         may_be_held(image, {topic, index}, offset.leader_epoch);
-}
-
 ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) {
   return {.partition_index = offset.at.partition,
           .committed_offset = offset.offset,
           .committed_leader_epoch = offset.is_followed && !asked.wants_followed
                                         ? std::max(offset.leader_epoch, -1)
                                         : offset.leader_epoch,
-          .metadata = (is_rewound(offset) || is_provisional(offset)) && !asked.wants_followed
-                          ? ""
-                          : offset.metadata,
+          .metadata = has_link_metadata(offset) && !asked.wants_followed ? "" : offset.metadata,
           .error_code = offset.error,
           .moldau_is_followed = asked.wants_followed && offset.is_followed};
 }
@@ -190,87 +152,6 @@ void put(const Asked& asked, const GroupAnswer& answer, ResponseGroup& to) {
   }
 }
 
-// With an offset below the log's start, auto.offset.reset could skip the records that are left. The
-// consumer no longer notices the deleted ones, so they are reported when it asks for its
-// partitions.
-void raise_to_log_start(Node& node, const Asked& asked, std::int64_t start,
-                        group::FetchedOffset& held) {
-  const meta::ImagePtr image = node.image();
-  if (held.offset >= start || !rises_with_log_start(*image, held)) return;
-  // A group that had lost its place before the copy began behaves as it did at the source.
-  const meta::Mirror& mirror = *image->topic(held.at.topic)->mirror;
-  const auto index = static_cast<std::size_t>(held.at.partition);
-  if (held.leader_epoch != kHeldOffsetEpoch && !is_provisional(held) && mirror.created_ms > 0 &&
-      index < mirror.first_offsets.size() && held.offset < mirror.first_offsets[index])
-    return;
-  held.offset = start;
-  held.leader_epoch = -1;
-  if (!asked.request.topics) return;
-  node.loss_reports->record(
-      {.kind = meta::LossKind::kApplication,
-       .application = asked.request.group_id,
-       .message =
-           "The records of " + held.at.topic +
-           " at an offset that a link has copied for this group are deleted, so their results may "
-           "be missing. The group goes on at the first record that is left. Check its output, and "
-           "produce the missing input again. If nobody uses the group, delete it."});
-}
-
-// An offset whose limit is unknown is refused with an error at which consumers ask again. Tools
-// that list all offsets without requiring stable ones get the stored one.
-void limit_to_promotions(Node& node, const Asked& asked,
-                         const std::set<client::TopicPartition>& looked_up,
-                         const PromotionOffsets& limits, group::FetchedOffsets& fetched) {
-  for (group::FetchedOffset& each : fetched.partitions) {
-    const client::TopicPartition partition{each.at.topic, each.at.partition};
-    if (!each.is_followed || !looked_up.contains(partition)) continue;
-    if (const auto limit = limits.find(partition); limit != limits.end()) {
-      each.offset = std::min(each.offset, limit->second.promotion);
-      if (asked.require_stable || asked.request.topics)
-        raise_to_log_start(node, asked, limit->second.log_start, each);
-    } else if (asked.require_stable) {
-      each = {.at = each.at, .topic_id = each.topic_id, .error = ErrorCode::kUnstableOffsetCommit};
-    } else if (asked.request.topics) {
-      fetched.error = ErrorCode::kCoordinatorLoadInProgress;
-    }
-  }
-}
-
-bool is_missing(const group::FetchedOffset& offset) {
-  return offset.offset < 0 && offset.error == ErrorCode::kNone;
-}
-
-std::vector<FirstOffsetQuery> first_offset_queries(const Asked& asked, const GroupAnswer& answer) {
-  std::vector<FirstOffsetQuery> queries;
-  if (!answer || asked.wants_followed || !asked.request.topics) return queries;
-  for (const auto& [name, link] : *asked.image->links()) {
-    FirstOffsetQuery query{.image = asked.image, .link = name, .group = asked.request.group_id};
-    for (const auto& each : std::get<group::FetchedOffsets>(*answer).partitions) {
-      if (is_missing(each)) query.add({each.at.topic, each.at.partition});
-    }
-    if (!query.is_empty()) queries.push_back(std::move(query));
-  }
-  return queries;
-}
-
-// Consumers ask again after either error.
-void refuse_for_now(const Asked& asked, group::FetchedOffsets& fetched, const auto& is_refused) {
-  for (group::FetchedOffset& each : fetched.partitions) {
-    if (!is_refused(each)) continue;
-    each = {.at = each.at, .topic_id = each.topic_id, .error = ErrorCode::kUnstableOffsetCommit};
-    if (!asked.require_stable) fetched.error = ErrorCode::kCoordinatorLoadInProgress;
-  }
-}
-
-void refuse_provisional(const meta::Image& latest, const Asked& asked, GroupAnswer& answer) {
-  if (!answer || asked.wants_followed || !asked.request.topics) return;
-  refuse_for_now(asked, std::get<group::FetchedOffsets>(*answer), [&](const auto& each) {
-    return is_provisional(each) &&
-           (replaces_provisional_offset(*asked.image, asked.request.group_id, each.at.topic) ||
-            replaces_provisional_offset(latest, asked.request.group_id, each.at.topic));
-  });
-}
-
 struct Pending : std::enable_shared_from_this<Pending> {
   Pending(Context& context, Reply<wire::OffsetFetchResponse> to)
       : node(context.node), reactor(context.reactor), reply(std::move(to)) {}
@@ -283,7 +164,7 @@ struct Pending : std::enable_shared_from_this<Pending> {
     auto next = [self = shared_from_this(), place, asked = std::move(asked),
                  answer = std::move(answer), rest = std::move(queries)](bool is_expected) mutable {
       if (is_expected) {
-        refuse_for_now(asked, std::get<group::FetchedOffsets>(*answer), is_missing);
+        refuse_missing(asked, std::get<group::FetchedOffsets>(*answer));
         rest.clear();
       }
       self->check_missing(place, std::move(asked), std::move(answer), std::move(rest));

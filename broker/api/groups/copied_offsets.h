@@ -1,0 +1,53 @@
+// What OffsetFetch tells consumers of the offsets that a cluster link has copied, or is about to.
+// Any reactor may call these functions.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <vector>
+
+#include "broker/api/groups/group_ask.h"
+#include "broker/link/core/promotion_query.h"
+#include "broker/link/sync/first_offsets.h"
+#include "common/meta/topic_name.h"
+#include "common/wire/msg/offset_fetch_request.h"
+
+namespace broker::api {
+
+// One group's part of the request on its way.
+struct AskedOffsets {
+  static constexpr std::int16_t kTopicIdSince = 10;
+
+  wire::OffsetFetchRequest::OffsetFetchRequestGroup request;
+  std::int16_t version = 0;
+  meta::ImagePtr image;
+  bool require_stable = false;
+  // A link reads the offsets as they are stored, with their marks, in order to replace them.
+  bool wants_followed = false;
+
+  bool by_id() const { return version >= kTopicIdSince; }
+  const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
+    return by_id() ? image->topic(topic.topic_id) : image->topic(topic.name);
+  }
+  // By name an offset may be read though its topic is gone or not known here yet. But a name that
+  // no topic can have is not copied for each of its partitions.
+  bool may_have_offsets(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
+    return by_id() ? find(topic) != nullptr : !meta::why_bad_topic_name(topic.name);
+  }
+};
+
+// Returns whether the metadata is the link's own, which consumers do not see.
+bool has_link_metadata(const group::FetchedOffset& offset);
+bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset);
+void limit_to_promotions(Node& node, const AskedOffsets& asked,
+                         const std::set<client::TopicPartition>& looked_up,
+                         const PromotionOffsets& limits, group::FetchedOffsets& fetched);
+
+// Returns one query for each link that may still copy an offset that the answer lacks.
+std::vector<FirstOffsetQuery> first_offset_queries(const AskedOffsets& asked,
+                                                   const GroupAnswer& answer);
+// These two give errors at which consumers ask again.
+void refuse_missing(const AskedOffsets& asked, group::FetchedOffsets& fetched);
+void refuse_provisional(const meta::Image& latest, const AskedOffsets& asked, GroupAnswer& answer);
+
+}  // namespace broker::api
