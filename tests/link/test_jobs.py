@@ -5,7 +5,9 @@ from typing import Any
 
 from confluent_kafka import TopicPartition
 
+from gateway.test_queues import Queue
 from harness.checks import check, equal
+from harness.gateway import Gateway
 from harness.link import TIMEOUT, Link, Sites
 from harness.process import run, start_together
 from harness.suite import Suite
@@ -220,12 +222,36 @@ def grow_a_queue(sites: Sites) -> None:
     equal(work(sites, b, 1), [f"{last.partition}:{last.offset}"], "the job after an aborted transaction")
 
 
+def reverse_behind_a_slow_job(sites: Sites) -> None:
+    """The start offset is the same on both sides, but the old primary has finished jobs above it."""
+    a, b = (node.bootstrap for node in start_sites(sites, False))
+    seek_workers(sites, a, 5)
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("failover", "--yes")
+    link.run("delete", "--yes")
+    gateway = Gateway(sites.new_folder(), sites.binaries, a)
+    start_together([gateway])
+    queue = Queue(gateway, "orders", "workers")
+    slow, *others = queue.take(3)
+    write(a, ["invoices"], len(others))
+    queue.settle("acknowledge", *others)
+    queue.settle("release", slow)
+    back = sites.link(a, "back")
+    back.run("reverse", "--source", b, "--groups", "*", "--yes")
+    await_caught_up(back)
+    back.run("promote", "--yes")
+    equal(read_all(a, ["invoices"]), [], "the results that are left")
+    equal(work(sites, a, 3), ["0:5", "0:6", "0:7"], "the jobs")
+
+
 def run_jobs(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {"jobs: offsets stop when the results are failed over": fail_over_in_parts,
                              "jobs: a failover during a reversal is a loss": fail_over_twice,
                              "jobs: deleted inputs without results are a loss": fail_over_behind_retention,
                              "jobs: retention passes an offset that a reversal has rewound": expire_a_rewound_offset,
                              "jobs: aborted records at the source hold nothing back": abort_after_a_promotion,
+                             "jobs: a reversal forgets the jobs behind a slow one": reverse_behind_a_slow_job,
                              "jobs: a queue grows, and keeps its configs": grow_a_queue}, long=True)
     for name, from_kafka in ("Moldau", False), ("Apache Kafka", True):
         run_tests(suite, sites, {f"jobs: a queue moves from {name}": functools.partial(move_a_queue, from_kafka)},
