@@ -36,7 +36,7 @@ io::Task<void> FirstOffsetLookup::ask(FirstOffsetQuery query, std::shared_ptr<Ro
   node_.diag.warn("link", "consumers wait until the link has copied their group's first offsets",
                   {{"link", query.link},
                    {"group", query.group},
-                   {"hint", "if this lasts, see `moldau link status`, or exclude the group"}});
+                   {"hint", "if this lasts, see `moldau link status`"}});
 }
 
 }  // namespace broker

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/membership/loss_reports.h"
+#include "common/base/mutant.h"
 
 namespace broker::api {
 namespace {
@@ -44,18 +45,20 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, std::int64_t star
            "produce the missing input again. If nobody uses the group, delete it."});
 }
 
-bool is_missing(const group::FetchedOffset& offset) {
-  return offset.offset < 0 && offset.error == ErrorCode::kNone;
+void report_provisional_start(Node& node, const AskedOffsets& asked,
+                              const group::FetchedOffset& offset) {
+  node.loss_reports->record(
+      {.kind = meta::LossKind::kApplication,
+       .application = asked.request.group_id,
+       .message = "The group has started in " + offset.at.topic +
+                  " before the link could copy its offset, so it repeats records. If retention "
+                  "passes it meanwhile, auto.offset.reset can skip unread ones. Check its output, "
+                  "or stop it and move it with `moldau group seek`."});
 }
 
-// Consumers ask again after either error.
-void refuse_for_now(const AskedOffsets& asked, group::FetchedOffsets& fetched,
-                    const auto& is_refused) {
-  for (group::FetchedOffset& each : fetched.partitions) {
-    if (!is_refused(each)) continue;
-    each = {.at = each.at, .topic_id = each.topic_id, .error = ErrorCode::kUnstableOffsetCommit};
-    if (!asked.require_stable) fetched.error = ErrorCode::kCoordinatorLoadInProgress;
-  }
+bool is_missing(const group::FetchedOffset& offset) {
+  return (offset.offset < 0 && offset.error == ErrorCode::kNone) ||
+         (is_provisional(offset) && !MUTANT("link-shows-provisional-offsets"));
 }
 
 }  // namespace
@@ -81,6 +84,7 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
     if (!each.is_followed || !looked_up.contains(partition)) continue;
     if (const auto limit = limits.find(partition); limit != limits.end()) {
       each.offset = std::min(each.offset, limit->second.promotion);
+      if (is_provisional(each) && asked.request.topics) report_provisional_start(node, asked, each);
       if (asked.require_stable || asked.request.topics)
         raise_to_log_start(node, asked, limit->second.log_start, each);
     } else if (asked.require_stable) {
@@ -98,24 +102,19 @@ std::vector<FirstOffsetQuery> first_offset_queries(const AskedOffsets& asked,
   for (const auto& [name, link] : *asked.image->links()) {
     FirstOffsetQuery query{.image = asked.image, .link = name, .group = asked.request.group_id};
     for (const auto& each : std::get<group::FetchedOffsets>(*answer).partitions) {
-      if (is_missing(each)) query.add({each.at.topic, each.at.partition});
+      if (is_missing(each)) query.add({each.at.topic, each.at.partition}, is_provisional(each));
     }
     if (!query.is_empty()) queries.push_back(std::move(query));
   }
   return queries;
 }
 
-void refuse_provisional(const meta::Image& latest, const AskedOffsets& asked, GroupAnswer& answer) {
-  if (!answer || asked.wants_followed || !asked.request.topics) return;
-  refuse_for_now(asked, std::get<group::FetchedOffsets>(*answer), [&](const auto& each) {
-    return is_provisional(each) &&
-           (replaces_provisional_offset(*asked.image, asked.request.group_id, each.at.topic) ||
-            replaces_provisional_offset(latest, asked.request.group_id, each.at.topic));
-  });
-}
-
 void refuse_missing(const AskedOffsets& asked, group::FetchedOffsets& fetched) {
-  refuse_for_now(asked, fetched, is_missing);
+  if (!asked.require_stable) fetched.error = ErrorCode::kCoordinatorLoadInProgress;
+  for (group::FetchedOffset& each : fetched.partitions) {
+    if (is_missing(each))
+      each = {.at = each.at, .topic_id = each.topic_id, .error = ErrorCode::kUnstableOffsetCommit};
+  }
 }
 
 }  // namespace broker::api

@@ -46,8 +46,7 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
 // Returns one query for each link that may still copy an offset that the answer lacks.
 std::vector<FirstOffsetQuery> first_offset_queries(const AskedOffsets& asked,
                                                    const GroupAnswer& answer);
-// These two give errors at which consumers ask again.
+// Gives missing and provisional offsets an error at which consumers ask again.
 void refuse_missing(const AskedOffsets& asked, group::FetchedOffsets& fetched);
-void refuse_provisional(const meta::Image& latest, const AskedOffsets& asked, GroupAnswer& answer);
 
 }  // namespace broker::api

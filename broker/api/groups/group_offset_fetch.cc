@@ -235,7 +235,6 @@ void ask_confirmed(Node& node, const GroupCaller& caller, AskedTogether together
     group::FetchOffsets fetch = to_fetch(asked);
     auto done = [all, i, is_refused, kept = std::move(asked)](GroupAnswer answer) mutable {
       if (answer && is_refused) answer = std::unexpected(ErrorCode::kNotCoordinator);
-      refuse_provisional(*all->node.image(), kept, answer);
       auto queries = first_offset_queries(kept, answer);
       all->check_missing(i, std::move(kept), std::move(answer), std::move(queries));
     };

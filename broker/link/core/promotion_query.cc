@@ -1,20 +1,8 @@
 #include "broker/link/core/promotion_query.h"
 
-#include "common/base/level.h"
 #include "common/base/mutant.h"
-#include "common/meta/link_pattern.h"
 
 namespace broker {
-
-bool replaces_provisional_offset(const meta::Image& image, std::string_view group,
-                                 std::string_view topic) {
-  const meta::Topic* found = image.topic(topic);
-  if (found == nullptr || !found->mirror || found->mirror->is_promoted()) return false;
-  const meta::Link* link = image.link(found->mirror->link);
-  return link != nullptr && meta::follows_group(*link, group) &&
-         (link->groups_ahead_since != 0 || image.level() < base::kLossLevel) &&
-         !MUTANT("link-shows-provisional-offsets");
-}
 
 bool needs_promotion_offset(const meta::Image& image, const NamedPartition& partition) {
   const meta::Partition* state = image.partition(partition.first, partition.second);

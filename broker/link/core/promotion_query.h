@@ -38,10 +38,6 @@ inline constexpr std::string_view kRewoundOffsetMetadata = "moldau-rewound";
 // real backlog. So it is meant for a failover, and consumers of the mirror wait.
 inline constexpr std::string_view kProvisionalOffsetMetadata = "moldau-provisional";
 
-// Returns whether a link is still going to replace the group's provisional offset in the topic.
-bool replaces_provisional_offset(const meta::Image& image, std::string_view group,
-                                 std::string_view topic);
-
 // Returns whether an offset that a link has committed may lie beyond the promotion, now or after
 // the election that a partition without a leader may need. A planned promotion has checked the
 // offsets. The leader of a mirror is asked because it may know of a failover that the image lacks.

@@ -42,7 +42,7 @@ bool lacks_later_topic(const FirstOffsetQuery& query, const GroupOffsets& here) 
 
 }  // namespace
 
-void FirstOffsetQuery::add(const client::TopicPartition& partition) {
+void FirstOffsetQuery::add(const client::TopicPartition& partition, bool is_provisional) {
   const meta::Link& settings = *image->link(link);
   if (settings.source_cluster_id.empty() || !meta::follows_group(settings, group) ||
       MUTANT("link-starts-groups-early"))
@@ -51,13 +51,15 @@ void FirstOffsetQuery::add(const client::TopicPartition& partition) {
   if (topic != nullptr && !(topic->is_mirror() && is_topic_of(settings, topic))) return;
   if (image->partition(partition.first, partition.second) == nullptr) {
     unknown.insert(partition);
-  } else if (settings.first_offsets_since != 0 || image->level() < base::kLossLevel) {
+  } else if (is_provisional || settings.first_offsets_since != 0 ||
+             image->level() < base::kLossLevel) {
     mirrored.insert(partition);
+    has_provisional = has_provisional || is_provisional;
   }
 }
 
 bool FirstOffsetQuery::presumes_offset() const {
-  return !mirrored.empty() && image->level() >= base::kLossLevel;
+  return has_provisional || (!mirrored.empty() && image->level() >= base::kLossLevel);
 }
 
 io::Task<void> expect_first_offset(SyncHost& host, const FirstOffsetQuery* query,

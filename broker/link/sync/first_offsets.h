@@ -14,7 +14,7 @@ namespace broker {
 
 class SyncHost;
 
-// The group has no offset here in these partitions.
+// The group has no offset here in these partitions, or only a provisional one.
 struct FirstOffsetQuery {
   meta::ImagePtr image;  // It is from before the group's offsets were read, and has the link.
   std::string link;
@@ -22,9 +22,10 @@ struct FirstOffsetQuery {
   bool is_share = false;
   std::set<client::TopicPartition> mirrored;
   std::set<client::TopicPartition> unknown;  // They may be mirrors that the image still lacks.
+  bool has_provisional = false;
 
   // Leaves out a partition for which the image shows that the link has no offset to copy.
-  void add(const client::TopicPartition& partition);
+  void add(const client::TopicPartition& partition, bool is_provisional = false);
   bool is_empty() const { return mirrored.empty() && unknown.empty(); }
   // Returns the answer for the case that nobody can be asked.
   bool presumes_offset() const;

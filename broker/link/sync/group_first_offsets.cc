@@ -55,8 +55,10 @@ void GroupSync::report_first_offsets(Pass& pass, Group& group) {
   } else if (provisional) {
     pass.has_provisional_offsets = true;
     pass.skip(group.status.name, "Its consumers of " + provisional->first +
-                                     " wait until the mirrors have reached its offset. If you "
-                                     "exclude the group, they start at an earlier one.");
+                                     (group.source.unstable.contains(*provisional)
+                                          ? " wait until its transaction at the source has ended."
+                                          : " wait until the mirrors have caught up.") +
+                                     " To go on sooner, stop them and run `moldau group seek`.");
   }
   if ((lacks_offset || provisional) && ahead_since_ == 0) is_ahead_unreported_ = true;
   if (group.has_members) group.report_only_first_offsets();

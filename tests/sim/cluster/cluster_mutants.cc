@@ -238,7 +238,7 @@ constexpr Defect kDefects[] = {
     {"redrive-sends-aborted", 6, sim::run_product},
     {"share-window-counts-finished", 3, sim::run_product},
     {"link-leaves-moved-groups", 1, sim::run_moved_groups},
-    {"link-starts-groups-early", 1, sim::run_moved_groups},
+    {"link-starts-groups-early", 3, sim::run_moved_groups},
     {"link-shows-provisional-offsets", 1, sim::run_moved_groups},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
