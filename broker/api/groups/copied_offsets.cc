@@ -34,7 +34,7 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, std::int64_t star
     return;
   held.offset = start;
   held.leader_epoch = -1;
-  if (!asked.request.topics) return;
+  if (!asked.request.topics || is_provisional(held)) return;  // The latter has its own report.
   node.loss_reports->record(
       {.kind = meta::LossKind::kApplication,
        .application = asked.request.group_id,

@@ -35,6 +35,23 @@ void GroupSync::Group::find_unstarted(const meta::Image& image, const Limits& li
   }
 }
 
+// A transaction may hide the source's offset for long, and a failover needs some offset meanwhile.
+void GroupSync::Group::add_offsets_for_unstable(const meta::Image& image) {
+  if (!here || status.is_share || source.unstable.empty()) return;
+  for (const client::TopicPartition& partition : source.unstable) {
+    const meta::Topic* topic = image.topic(partition.first);
+    const auto index = static_cast<std::size_t>(partition.second);
+    if (here->committed.contains(partition) || topic == nullptr || !topic->mirror ||
+        topic->mirror->state != meta::MirrorState::kMirroring ||
+        index >= topic->mirror->first_offsets.size())
+      continue;
+    unstarted.insert(partition);
+    commits.push_back(
+        {partition, {.offset = 0, .metadata = std::string(kProvisionalOffsetMetadata)}});
+  }
+  std::ranges::sort(commits, {}, &Commit::partition);
+}
+
 void GroupSync::Group::mark_provisional(const client::TopicPartition& partition, bool is_short,
                                         FollowedOffset& wanted) const {
   if (is_short && unstarted.contains(partition)) {
@@ -107,7 +124,8 @@ void GroupSync::Group::report_only_first_offsets() {
   for (std::set<std::string>* topics : {&status.behind_on, &status.awaits_transactions_on})
     std::erase_if(*topics, [&](const std::string& topic) { return !lacking.contains(topic); });
   for (const client::TopicPartition& partition : source.unstable) {
-    if (!has_real_offset(*here, partition)) status.behind_on.insert(partition.first);
+    if (!has_real_offset(*here, partition))
+      (status.is_share ? status.behind_on : status.awaits_transactions_on).insert(partition.first);
   }
 }
 

@@ -296,6 +296,19 @@ TEST_F(LinkGroupHolds, GivesAMovedGroupNoEarlierFirstOffset) {
   EXPECT_TRUE(groups->report().skipped.empty());
 }
 
+// Goal: a transaction at the source leaves no group without an offset, and is named as the cause.
+TEST_F(LinkGroupHolds, GivesAProvisionalOffsetBesideATransaction) {
+  ours.groups["g"].state = "Stable";
+  there.groups["g"].unstable = {"in"};
+  EXPECT_EQ(pass_at(20), 0);
+  EXPECT_EQ(pass(), 0);
+  EXPECT_EQ(ours.groups["g"].metadata, "moldau-provisional");
+  EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("its transaction"));
+  EXPECT_THAT(groups->report().topics_awaiting_transactions, testing::ElementsAre("in"));
+  there.groups["g"].unstable = {};
+  EXPECT_EQ(pass(), 20);
+}
+
 // Goal: a group with members follows until they commit, and only its first offset is waited for.
 TEST_F(LinkGroupHolds, FollowsAMovedGroupWhereItHasNotCommitted) {
   ours.groups["g"].state = "Stable";

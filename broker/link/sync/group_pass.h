@@ -90,6 +90,7 @@ struct GroupSync::Group {
                         FollowedOffset& wanted) const;
   // Fills `unstarted`.
   void find_unstarted(const meta::Image& image, const Limits& limits, bool has_had_members);
+  void add_offsets_for_unstable(const meta::Image& image);
   // Returns a partition in which the step has left it with a provisional offset.
   std::optional<client::TopicPartition> provisional_partition() const;
   // A promotion waits only for the first offsets of a group that has moved, which may still have

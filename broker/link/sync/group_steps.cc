@@ -78,6 +78,7 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
     if (limits) {
       group.find_unstarted(*image, *limits, histories_[group.status.name].has_had_members);
       decide(pass, *image, *limits, group);
+      group.add_offsets_for_unstable(*image);
       remove_gone_offsets(*limits, group);
     } else {
       group.mark_all_behind();
