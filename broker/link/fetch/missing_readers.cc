@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/link/core/limits.h"
+#include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/cluster_reads.h"
 #include "common/admin/groups.h"
 #include "common/meta/link_pattern.h"
@@ -29,6 +30,7 @@ struct ReaderSearch {
     });
     for (auto first = listing->groups.begin(); first != listing->groups.end();) {
       const auto count = std::min(listing->groups.end() - first, std::ptrdiff_t{kGroupsPerStepMax});
+      if (link == nullptr) co_await find_waiting(side, std::vector(first, first + count));
       auto all = co_await admin::fetch_offsets_of(side, std::vector(first, first + count));
       for (auto& offsets : all) {
         // Before version 3.0, Apache Kafka answers about one group at a time.
@@ -37,6 +39,20 @@ struct ReaderSearch {
                                                   first->type == admin::kShareGroupType);
         }
         take(*first++, offsets, link == nullptr);
+      }
+    }
+  }
+
+  // Members that wait behind a provisional offset will start at the source's.
+  io::Task<void> find_waiting(client::Client& local, std::vector<admin::ListedGroup> groups) {
+    std::erase_if(groups,
+                  [](const auto& each) { return each.state == "Empty" || is_share_group(each); });
+    const auto stored = co_await read_group_offsets(local, groups, OffsetView::kStored);
+    for (std::size_t i = 0; i < groups.size(); ++i) {
+      if (!stored[i]) continue;
+      for (const auto& [partition, offset] : stored[i]->committed) {
+        if (offset.metadata == kProvisionalOffsetMetadata)
+          waiting.emplace(groups[i].name, partition);
       }
     }
   }
@@ -52,12 +68,14 @@ struct ReaderSearch {
       if (!position.committed) continue;
       auto& offset =
           found.offsets[partition].emplace(group.name, *position.committed).first->second;
-      if (!running_here.contains(group.name)) offset = std::max(offset, *position.committed);
+      if (!running_here.contains(group.name) || waiting.contains({group.name, partition}))
+        offset = std::max(offset, *position.committed);
     }
   }
 
   client::Positions starts;
   std::set<std::string> running_here;
+  std::set<std::pair<std::string, client::TopicPartition>> waiting;
   MissingReaders found;
 };
 

@@ -18,15 +18,16 @@ class ReadersOfASkip : public TestLinkClusters {
 
 // Goal: the source's offset counts only for a group that is followed and does not run here.
 TEST_F(ReadersOfASkip, AreThoseThatHaveNotReachedTheNewStart) {
-  ours.groups = {{"f-moved", {{{"t", 10}}, "Stable"}},
-                 {"f-past", {{{"t", 10}}}},
-                 {"local", {{{"t", 5}}}},
-                 {"other", {{{"u", 5}}}}};
-  there.groups = {{"f-moved", {{{"t", 90}}}},
-                  {"f-past", {.offsets = {{"t", 60}}, .unstable = {"t"}}},
-                  {"f-slow", {{{"t", 59}}}},
-                  {"local", {{{"t", 90}}}},
-                  {"stays", {{{"t", 1}}}}};
+  ours.groups = {
+      {"f-moved", {{{"t", 10}}, "Stable"}},
+      {"f-past", {{{"t", 10}}}},
+      {"f-waits", {.offsets = {{"t", 0}}, .state = "Stable", .metadata = "moldau-provisional"}},
+      {"local", {{{"t", 5}}}},
+      {"other", {{{"u", 5}}}}};
+  there.groups = {
+      {"f-moved", {{{"t", 90}}}}, {"f-past", {.offsets = {{"t", 60}}, .unstable = {"t"}}},
+      {"f-waits", {{{"t", 90}}}}, {"f-slow", {{{"t", 59}}}},
+      {"local", {{{"t", 90}}}},   {"stays", {{{"t", 1}}}}};
   MissingReaders found = find();
   EXPECT_TRUE(found.errors.result());
   using testing::Pair;

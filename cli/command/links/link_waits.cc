@@ -66,7 +66,8 @@ std::vector<std::string> skipped_topics(const admin::LinkDescription& link,
 std::vector<std::string> skipped_names(const admin::LinkDescription& link, const char* kind) {
   std::vector<std::string> names;
   for (const auto& each : link.sync().skipped()) {
-    if (each.kind() == kind) names.push_back(each.name());
+    if (each.kind() == kind && std::ranges::count(names, each.name()) == 0)
+      names.push_back(each.name());
   }
   return names;
 }
