@@ -4,6 +4,7 @@
 #include "common/base/mutant.h"
 #include "common/meta/features.h"
 #include "controller/cluster/decide.h"
+#include "controller/cluster/links/groups_ahead.h"
 #include "controller/cluster/relocation.h"
 #include "controller/cluster/topics/config_effects.h"
 #include "controller/cluster/verdict.h"
@@ -107,6 +108,7 @@ void set_feature(std::string_view name, std::int16_t level, const meta::Image& i
   record->set_level(level);
   if (name != meta::kLevelFeature) return;
   follow_level_change(level, image, settings, out);
+  begin_tracking_first_offsets(level, image, out);
   if (level >= base::kRelocationLevel && image.relocation() == meta::Relocation::kBefore) {
     begin_relocation(image, out);
   }

@@ -273,6 +273,16 @@ TEST_F(Levels, EnableShareAndStreamsGroups) {
   }
 }
 
+// Goal: finalizing does not end the wait of consumers for their first offsets in a new mirror.
+TEST_F(FirstLevel, HasLinksConfirmTheirFirstOffsets) {
+  ASSERT_EQ(finalize(base::kLossLevel - 1), "");
+  std::vector<proto::Record> records(1);
+  *records[0].mutable_link() = meta::record_of(meta::Link{.name = "old", .groups = {"*"}});
+  apply(records);
+  ASSERT_EQ(finalize(base::kLossLevel), "");
+  EXPECT_NE(image->link("old")->first_offsets_since, 0);
+}
+
 // Goal: transaction decisions are synced in a new topic, and in an older one once it is upgraded.
 TEST_F(FirstLevel, SyncsTheTransactionLog) {
   const std::string name = "__transaction_state";

@@ -35,4 +35,14 @@ meta::Link link_after_mirror_changes(meta::Link link, const std::vector<proto::R
   return link;
 }
 
+void begin_tracking_first_offsets(std::int16_t level, const meta::Image& image,
+                                  std::vector<proto::Record>& out) {
+  if (image.level() >= base::kLossLevel || level < base::kLossLevel) return;
+  for (const auto& [name, link] : *image.links()) {
+    if (link.groups.empty()) continue;
+    proto::LinkRecord& record = *out.emplace_back().mutable_link() = meta::record_of(link);
+    record.set_first_offsets_since(image.offset().value());
+  }
+}
+
 }  // namespace controller::cluster

@@ -16,4 +16,8 @@ meta::Link link_after_sync(meta::Link link, const proto::SyncLinkRequest& reques
 meta::Link link_after_mirror_changes(meta::Link link, const std::vector<proto::Record>& changes,
                                      const meta::Image& image);
 
+// Earlier feature versions have not stored whether all groups have their first offsets.
+void begin_tracking_first_offsets(std::int16_t level, const meta::Image& image,
+                                  std::vector<proto::Record>& out);
+
 }  // namespace controller::cluster
