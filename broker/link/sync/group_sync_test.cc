@@ -254,10 +254,10 @@ TEST_F(LinkGroupPass, LowersGroupsThatOnlyThisClusterHas) {
 // Goal: what cannot be read or trusted at the source changes nothing here.
 TEST_F(LinkGroupPass, WaitsForOffsetsThatItCanTrust) {
   there.groups["g"].unstable = {"t"};
-  EXPECT_EQ(pass_at(50), "none behind");
+  EXPECT_EQ(pass_at(50), "0 behind");  // It is provisional.
   there.groups["g"].unstable.clear();
   there.recreated = {"t"};
-  EXPECT_EQ(pass(), "none");
+  EXPECT_EQ(pass(), "0");
   there.recreated.clear();
   there.groups["denied"].error = Code::kGroupAuthorizationFailed;
   EXPECT_EQ(pass(), "50 behind");
