@@ -33,7 +33,7 @@ inline constexpr std::int32_t kHeldOffsetEpoch = -2;
 // An offset has this metadata if a reversal has set it to the first record. It then stays although
 // the source lacks it, and rises with the log's start. Consumers do not see the metadata.
 inline constexpr std::string_view kRewoundOffsetMetadata = "moldau-rewound";
-// A first offset has this metadata while it only stands in for one that the mirror has not reached.
+// A first offset has this metadata until the link can copy the group's offset from the source.
 // Retention could pass a consumer that started there, and auto.offset.reset would then skip its
 // real backlog. So it is meant for a failover, and consumers of the mirror wait.
 inline constexpr std::string_view kProvisionalOffsetMetadata = "moldau-provisional";
