@@ -96,6 +96,8 @@ std::string origin_entry_prefix(const meta::Configs& configs) {
 // Returns an empty text unless the dead-letter topic and its user are still as a link has set them.
 std::string dead_letter_origin(const meta::Configs& configs) {
   const std::string entry = effective_config(stored_config_checksums(configs), kOriginEntryName);
+  // Earlier builds of feature version 11 stored no origin.
+  if (!entry.empty() && !entry.contains('/')) return std::string(kIndirectOrigin);
   const std::string prefix = origin_entry_prefix(configs);
   return entry.starts_with(prefix) ? entry.substr(prefix.size()) : "";
 }

@@ -241,6 +241,16 @@ TEST_F(LinkShareConfigs, ExposeNothingToTheSourceOfTheSource) {
   EXPECT_FALSE(ShareConfigCopy(link, *image, {original}, here).needs_review(*image, {"jobs"}));
 }
 
+// Goal: an entry without an origin permits no copies, until the link has stored one.
+TEST_F(LinkShareConfigs, ExposeNothingWithoutAnOrigin) {
+  add_topic("jobs", mirror("jobs"));
+  follow({{kTopic, "dlq.a"}});
+  std::erase(here.at(config::kCopiedConfigsKey), '/');
+  EXPECT_TRUE(would_expose_to_source(*image, here, "jobs"));
+  follow({{kTopic, "dlq.a"}});
+  EXPECT_FALSE(would_expose_to_source(*image, here, "jobs"));
+}
+
 // Goal: a former primary's dead letters stay its own when a reversal finds them unchanged.
 TEST_F(LinkShareConfigs, KeepOwnDeadLettersInAReversal) {
   const Configs original{{kTopic, "dlq.a"}, {kCopies, "true"}};
