@@ -49,14 +49,15 @@ void add_backup_metrics(host::Metrics& metrics, tier::Backups& backups, const io
 void add_loss_metrics(host::Metrics& metrics, const Node& node) {
   const auto count_losses = [&node](const host::Metrics::Emit& emit) {
     std::map<std::string, double> counts;
-    for (int kind = 0; kind <= std::to_underlying(meta::LossKind::kUnverified); ++kind)
+    for (int kind = 0; kind <= std::to_underlying(meta::LossKind::kRepeated); ++kind)
       counts.emplace(meta::name_of(static_cast<meta::LossKind>(kind)), 0);
     const meta::ImagePtr image = node.image();
     for (const auto& [id, loss] : image->losses()) {
       if (!loss->is_acknowledged) ++counts[std::string(meta::name_of(loss->kind))];
     }
-    for (const meta::Loss& loss : node.loss_reports->unrecorded())
-      ++counts[std::string(meta::name_of(loss.kind))];
+    for (const meta::Loss& loss : node.loss_reports->unrecorded()) {
+      if (!loss.is_acknowledged) ++counts[std::string(meta::name_of(loss.kind))];
+    }
     for (const auto& [kind, count] : counts) emit({{"kind", kind}}, count);
   };
   metrics.gauges(

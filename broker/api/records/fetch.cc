@@ -91,6 +91,7 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
       listener_(context.listener),
       may_(context.may),
       is_impostor_(follower_ && !may_.act_as_broker(follower_->id.value())),
+      is_own_client_(is_own_client(context)),
       quota_(follower_ || context.node.restoring ? Quota()
                                                  : context.caller.quota(auth::QuotaKind::kFetch)) {
   if (follower_ && !is_impostor_) context.use.replica = true;
@@ -235,9 +236,7 @@ void FetchOperation::read() {
     if (follower_) request.follower->throttled_bytes_max = may_send - throttled_bytes_;
     auto outcome = reader_.read(*item.partition, request, item.answer);
     if (item.answer.error == ErrorCode::kOffsetOutOfRange && !follower_ &&
-        is_in_leading_gap(
-            meta::losses_of(*node_.image(), item.partition->topic_id(), item.target->key.partition),
-            request.from, item.answer.log_start)) [[unlikely]] {
+        continues_at_log_start(item)) [[unlikely]] {
       request.from = std::exchange(item.answer, {}).log_start;
       request.last_fetched_epoch.reset();
       item.target->fetch_offset = request.from.value();

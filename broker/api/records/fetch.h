@@ -66,6 +66,8 @@ class FetchOperation final : public PartitionListener,
   bool is_overtaken() const;
   // Reads all partitions anew within the limits.
   void read();
+  static bool is_own_client(const Context& context);
+  bool continues_at_log_start(const Item& item);
   void note_missing_remote();
   bool enough() const;
   base::Instant wait_end() const;
@@ -101,6 +103,7 @@ class FetchOperation final : public PartitionListener,
   std::string listener_;
   const Permit may_;
   const bool is_impostor_;  // it says that it follows, and is no broker
+  const bool is_own_client_;
   const Quota quota_;
   bool answered_ = false;
   bool parked_ = false;

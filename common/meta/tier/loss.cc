@@ -33,6 +33,8 @@ std::string_view name_of(LossKind kind) {
       return "not-mirrored";
     case LossKind::kUnverified:
       return "unverified";
+    case LossKind::kRepeated:
+      return "repeated";
   }
   return "other";
 }

@@ -41,6 +41,7 @@ enum class LossKind : std::uint8_t {
   kHanging = 8,      // A transaction has outlasted every timeout, and consumers wait at it.
   kNotMirrored = 9,  // A link's source has deleted them before they were copied.
   kUnverified = 10,  // A mirror has continued there before it could compare its last batch.
+  kRepeated = 11,    // A link has set a group back, so retention may pass its consumers.
 };
 // Returns the fixed word that programs see, such as "gap".
 std::string_view name_of(LossKind kind);

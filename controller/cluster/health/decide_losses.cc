@@ -48,7 +48,8 @@ class LossChanges {
       remove(oldest);
     }
     loss.id = ++last_id_;
-    loss.is_acknowledged = false;
+    // A link's notice that a group repeats records needs no operator.
+    loss.is_acknowledged = loss.is_acknowledged && loss.kind == LossKind::kRepeated;
     write(all_.emplace_back(std::move(loss)));
   }
 

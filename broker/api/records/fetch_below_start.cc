@@ -1,0 +1,40 @@
+// Decides whether a consumer below the log's start goes on there instead of getting
+// OFFSET_OUT_OF_RANGE, at which its auto.offset.reset could skip the records that are left.
+#include <vector>
+
+#include "broker/api/records/fetch.h"
+#include "broker/api/records/fetch_position.h"
+#include "broker/link/core/repeated_records.h"
+#include "broker/membership/loss_reports.h"
+
+namespace broker::api {
+
+// Links, the command line and the gateway handle the error without skipping, and report it.
+bool FetchOperation::is_own_client(const Context& context) {
+  const std::string& software = context.use.software_name;
+  return software.starts_with("moldau") ||
+         (software == "unknown" && context.client_id.starts_with("broker-"));
+}
+
+bool FetchOperation::continues_at_log_start(const Item& item) {
+  const meta::ImagePtr image = node_.image();
+  const base::Uuid id = item.partition->topic_id();
+  const std::int32_t index = item.target->key.partition;
+  const base::Offset from(item.target->fetch_offset);
+  const base::Offset start = item.answer.log_start;
+  if (is_in_leading_gap(meta::losses_of(*image, id, index), from, start)) return true;
+  const meta::Topic* topic = image->topic(id);
+  if (is_own_client_ || from >= start || topic == nullptr || !topic->mirror) return false;
+  LossReports& reports = *node_.loss_reports;
+  const std::vector<meta::Loss> topic_losses = reports.of(id, -1);
+  std::vector<meta::Loss> partition_losses = reports.of(id, index);
+  for (const meta::Loss& each : reports.unrecorded()) {
+    if (each.topic_id == id && each.partition == index) partition_losses.push_back(each);
+  }
+  const PassedFetch passed{*topic, index, from, start, topic_losses, partition_losses};
+  if (!passed.continues_at_log_start(node_.clock.wall_ms())) return false;
+  if (passed.needs_loss()) reports.record(passed.loss());
+  return true;
+}
+
+}  // namespace broker::api

@@ -1,0 +1,96 @@
+#include "broker/link/core/repeated_records.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+
+#include "common/base/mutant.h"
+
+namespace broker {
+namespace {
+
+std::chrono::sys_days utc_day_of(base::WallMs time) {
+  return std::chrono::sys_days(
+      std::chrono::floor<std::chrono::days>(std::chrono::milliseconds(time)));
+}
+
+std::chrono::sys_days last_day_of_notice(base::WallMs time) {
+  return utc_day_of(time) + std::chrono::days(1);
+}
+
+std::string iso_date_of(std::chrono::year_month_day date) {
+  const auto field = [](unsigned value) {
+    return (value < 10 ? "-0" : "-") + std::to_string(value);
+  };
+  return std::to_string(int{date.year()}) + field(unsigned{date.month()}) +
+         field(unsigned{date.day()});
+}
+
+bool is_unacknowledged_repeat(const meta::Loss& loss) {
+  return loss.kind == meta::LossKind::kRepeated && !loss.is_acknowledged;
+}
+
+}  // namespace
+
+meta::Loss repeat_notice(const meta::Topic& topic, base::WallMs now) {
+  return {.kind = meta::LossKind::kRepeated,
+          .topic = topic.name,
+          .topic_id = topic.id,
+          .message =
+              "A group may repeat records, because a link has given it an earlier offset "
+              "than it had at the source. Nothing is lost. Until the end of " +
+              iso_date_of(last_day_of_notice(now)) +
+              " (UTC), a consumer that retention passes goes on at the first record that is "
+              "left, whatever its auto.offset.reset is.",
+          .time_ms = now,
+          .is_acknowledged = true};
+}
+
+meta::Loss loss_by_unstored_notice(const meta::Topic& topic, const std::string& group) {
+  return {.kind = meta::LossKind::kApplication,
+          .application = group,
+          .message = "The group repeats records of " + topic.name +
+                     ", because it started before the link had copied its offset. Below feature "
+                     "version 11, auto.offset.reset=latest can skip unread records if retention "
+                     "passes it. Check its output."};
+}
+
+std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partition) {
+  const auto index = static_cast<std::size_t>(partition);
+  if (!topic.mirror || topic.mirror->taken_over_ms()) return 0;
+  return index < topic.mirror->first_offsets.size() ? topic.mirror->first_offsets[index] : 0;
+}
+
+bool PassedFetch::continues_at_log_start(base::WallMs now) const {
+  // A group that had lost its place before the copy began behaves as it did at the source. The
+  // link's own offset in a mirror that is still empty is 0.
+  if (from.value() != 0 && from.value() < first_copied_offset(topic, partition)) return false;
+  if (MUTANT("link-resets-repeating-consumers")) return false;
+  return std::ranges::any_of(partition_losses, is_unacknowledged_repeat) ||
+         std::ranges::any_of(topic_losses, [now](const meta::Loss& each) {
+           return each.kind == meta::LossKind::kRepeated &&
+                  utc_day_of(now) <= last_day_of_notice(each.time_ms);
+         });
+}
+
+// Retention may pass a slow consumer again and again, which must not fill the metadata.
+bool PassedFetch::needs_loss() const {
+  return log_start.value() > first_copied_offset(topic, partition) &&
+         std::ranges::none_of(partition_losses, is_unacknowledged_repeat);
+}
+
+meta::Loss PassedFetch::loss() const {
+  return {.kind = meta::LossKind::kRepeated,
+          .topic = topic.name,
+          .topic_id = topic.id,
+          .partition = partition,
+          .start = std::max(from, base::Offset(first_copied_offset(topic, partition))),
+          .end = log_start,
+          .message =
+              "These records, and perhaps later ones, were deleted before a consumer reached "
+              "them. It went on at the first record that was left, because a link had set a "
+              "group of this topic back. Check that the groups have processed them at the "
+              "source, and acknowledge this when they have caught up."};
+}
+
+}  // namespace broker

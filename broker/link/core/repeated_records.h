@@ -1,0 +1,42 @@
+// Keeps the consumers that a link has set back from skipping records. It is pure.
+//
+// Such a consumer starts near the log's start, where retention may pass it. With
+// auto.offset.reset=latest, it would then skip all that its group has never read. So the group's
+// coordinator first stores a notice for the topic, which is an acknowledged loss. While that is in
+// effect, a Fetch below the log's start continues at the start. A Fetch does not name its group, so
+// this applies to all consumers of the topic.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "common/meta/image.h"
+#include "common/meta/tier/loss.h"
+
+namespace broker {
+
+// All notices of one day are equal, and are in effect until the end of the next.
+meta::Loss repeat_notice(const meta::Topic& topic, base::WallMs now);
+// Below base::kLossLevel, the other brokers learn nothing of a notice. This loss says so.
+meta::Loss loss_by_unstored_notice(const meta::Topic& topic, const std::string& group);
+
+// A consumer has asked for `from`, which lies below the log's start.
+struct PassedFetch {
+  const meta::Topic& topic;  // It is or was a mirror.
+  std::int32_t partition = 0;
+  base::Offset from;
+  base::Offset log_start;
+  std::span<const meta::Loss> topic_losses;
+  std::span<const meta::Loss> partition_losses;
+
+  bool continues_at_log_start(base::WallMs now) const;
+  // The consumer does not notice the deleted records, so they are reported instead.
+  bool needs_loss() const;
+  meta::Loss loss() const;
+};
+
+// Returns where the copy of the partition began, or 0 if it was added after the promotion.
+std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partition);
+
+}  // namespace broker

@@ -1,0 +1,62 @@
+#include "broker/link/core/repeated_records.h"
+
+#include <gmock/gmock.h>
+
+#include <vector>
+
+#include "broker/link/core/test_link_image.h"
+
+namespace broker {
+namespace {
+
+class LinkRepeatedRecords : public testing::Test, protected TestLinkImage {
+ protected:
+  static constexpr base::WallMs kDay = 86'400'000;
+
+  LinkRepeatedRecords() {
+    add_topic("t", meta::Mirror{.link = "old", .first_offsets = {20}, .created_ms = 1});
+  }
+  meta::Loss notice(base::WallMs now) const { return repeat_notice(*image->topic("t"), now); }
+  PassedFetch fetch(std::int64_t from, std::int64_t start = 50) const {
+    return {*image->topic("t"), 0, base::Offset(from), base::Offset(start), notices, losses};
+  }
+
+  std::vector<meta::Loss> notices;
+  std::vector<meta::Loss> losses;
+};
+
+// Goal: a notice lasts as long as it says, and an old one does not stand for a new one.
+TEST_F(LinkRepeatedRecords, ANoticeEndsWithTheNextDay) {
+  notices = {{.kind = meta::LossKind::kNotRestored}};
+  EXPECT_FALSE(fetch(30).continues_at_log_start(0));
+  notices = {notice(5)};
+  EXPECT_THAT(notices[0].message, testing::HasSubstr("the end of 1970-01-02 "));
+  EXPECT_TRUE(fetch(30).continues_at_log_start((2 * kDay) - 1));
+  EXPECT_FALSE(fetch(30).continues_at_log_start(2 * kDay));
+  EXPECT_TRUE(notices[0].covers(notice(kDay - 1)));
+  EXPECT_FALSE(notices[0].covers(notice(kDay)));
+}
+
+// Goal: a consumer that was passed is reported once, and goes on until that is acknowledged.
+TEST_F(LinkRepeatedRecords, ALossLastsUntilItIsAcknowledged) {
+  EXPECT_TRUE(fetch(30).needs_loss());
+  losses = {fetch(30).loss()};
+  EXPECT_EQ(losses[0].subject(), "t-0, offsets 30 to 49");
+  EXPECT_FALSE(fetch(60, 70).needs_loss());
+  EXPECT_TRUE(fetch(60, 70).continues_at_log_start(9 * kDay));
+  losses[0].is_acknowledged = true;
+  EXPECT_TRUE(fetch(60, 70).needs_loss());
+  EXPECT_FALSE(fetch(60, 70).continues_at_log_start(0));
+}
+
+// Goal: offsets from before the copy are neither reported nor kept, except for the link's own 0.
+TEST_F(LinkRepeatedRecords, RecordsBeforeTheCopyDoNotCount) {
+  notices = {notice(0)};
+  for (const int from : {-1, 1, 19}) EXPECT_FALSE(fetch(from).continues_at_log_start(0)) << from;
+  EXPECT_TRUE(fetch(0).continues_at_log_start(0));
+  EXPECT_FALSE(fetch(0, 20).needs_loss());
+  EXPECT_EQ(fetch(0).loss().start.value(), 20);
+}
+
+}  // namespace
+}  // namespace broker
