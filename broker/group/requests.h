@@ -165,6 +165,7 @@ struct FetchedOffset {
 struct FetchedOffsets {
   wire::ErrorCode error = wire::ErrorCode::kNone;  // the whole group's
   std::vector<FetchedOffset> partitions;
+  bool has_members = false;
 };
 struct ListedGroup {
   std::string group_id;

@@ -33,7 +33,7 @@ io::Task<void> FirstOffsetLookup::ask(FirstOffsetQuery query, std::shared_ptr<Ro
   const base::Instant now = node_.reactors[0]->executor.now();
   if (!round->is_expected || query.is_share || now < next_warning_) co_return;
   next_warning_ = now + kWarningInterval;
-  node_.diag.warn("link", "consumers wait until the link has copied their group's first offsets",
+  node_.diag.warn("link", "a consumer has asked for an offset that the link has not copied yet",
                   {{"link", query.link},
                    {"group", query.group},
                    {"hint", "if this lasts, see `moldau link status`"}});

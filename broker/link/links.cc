@@ -253,19 +253,28 @@ void Links::forward(std::string link, ForwardedWrite write) {
 }
 
 void Links::look_up_first_offset(FirstOffsetQuery query, io::Executor& back,
-                                 FirstOffsetLookup::Done done) {
-  auto answer = [&back, done = std::move(done)](bool is_expected) mutable {
-    back.post([done = std::move(done), is_expected]() mutable { done(is_expected); });
-  };
-  home().post([this, query = std::move(query), answer = std::move(answer)]() mutable {
-    const auto found = running_.find(query.link);
-    if (found == running_.end()) return answer(true);
-    const Running& running = *found->second;
-    // The link starts soon, unless its credentials cannot be loaded.
-    if (running.first_offsets == nullptr)
-      return answer(running.error.empty() || query.presumes_offset());
-    running.first_offsets->run(std::move(query), std::move(answer));
+                                 std::move_only_function<void(FirstOffset)> done) {
+  home().post([this, query = std::move(query), &back, done = std::move(done)]() mutable {
+    const bool is_over =
+        !query.mirrored.empty() &&
+        first_offset_waits_.is_over(query.group, query.mirrored.begin()->first, home().now());
+    const FirstOffset expected = is_over ? FirstOffset::kOverdue : FirstOffset::kExpected;
+    ask_for_first_offset(std::move(query),
+                         [expected, &back, done = std::move(done)](bool is_expected) mutable {
+                           const FirstOffset result = is_expected ? expected : FirstOffset::kAbsent;
+                           back.post([done = std::move(done), result]() mutable { done(result); });
+                         });
   });
+}
+
+void Links::ask_for_first_offset(FirstOffsetQuery query, FirstOffsetLookup::Done done) {
+  const auto found = running_.find(query.link);
+  if (found == running_.end() || query.is_provisional) return done(true);
+  const Running& running = *found->second;
+  // The link starts soon, unless its credentials cannot be loaded.
+  if (running.first_offsets == nullptr)
+    return done(running.error.empty() || query.presumes_offset());
+  running.first_offsets->run(std::move(query), std::move(done));
 }
 
 void Links::check(std::string method, std::string request,

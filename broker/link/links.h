@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/link/core/first_offset_waits.h"
 #include "broker/link/first_offset_lookup.h"
 #include "broker/link/forward/forwarder.h"
 #include "broker/link/source_security.h"
@@ -51,7 +52,7 @@ class Links {
              std::move_only_function<void(std::string)> done);
   // This callback comes on `back` instead.
   void look_up_first_offset(FirstOffsetQuery query, io::Executor& back,
-                            FirstOffsetLookup::Done done);
+                            std::move_only_function<void(FirstOffset)> done);
 
   struct Traffic {
     std::atomic<std::uint64_t> mirrored_bytes{0};
@@ -68,6 +69,7 @@ class Links {
   io::Task<void> load(Running& running);
   void start_parts(Running& running);
   void start_mirrors(Running& running);
+  void ask_for_first_offset(FirstOffsetQuery query, FirstOffsetLookup::Done done);
   void report_soon();
   void report();
 
@@ -80,6 +82,7 @@ class Links {
   std::map<std::string, std::unique_ptr<Running>> running_;
   std::shared_ptr<LinkChecks> checks_;
   std::vector<std::weak_ptr<FetchLoop>> loops_;
+  FirstOffsetWaits first_offset_waits_;
   bool is_reporting_ = false;
   bool has_news_ = false;
   base::Instant reported_at_{};

@@ -273,10 +273,11 @@ void StoredWindow::choose_start() {
   }
   if (query.is_empty()) return start_by_config();
   call_ = Call::kSearch;
-  node_.links->look_up_first_offset(std::move(query), home_, scope_.guard([this](bool is_expected) {
-    call_ = Call::kNone;
-    is_expected ? start_at(log_->bounds().start) : start_by_config();
-  }));
+  node_.links->look_up_first_offset(
+      std::move(query), home_, scope_.guard([this](FirstOffset first) {
+        call_ = Call::kNone;
+        first != FirstOffset::kAbsent ? start_at(log_->bounds().start) : start_by_config();
+      }));
 }
 
 void StoredWindow::start_by_config() {

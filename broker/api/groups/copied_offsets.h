@@ -43,10 +43,11 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
                          const std::set<client::TopicPartition>& looked_up,
                          const PromotionOffsets& limits, group::FetchedOffsets& fetched);
 
-// Returns one query for each link that may still copy an offset that the answer lacks.
+// Returns the queries about offsets that a link may still copy, or replace.
 std::vector<FirstOffsetQuery> first_offset_queries(const AskedOffsets& asked,
                                                    const GroupAnswer& answer);
-// Gives missing and provisional offsets an error at which consumers ask again.
-void refuse_missing(const AskedOffsets& asked, group::FetchedOffsets& fetched);
+// Refuses the query's offsets while they are expected. Overdue ones become provisional.
+void apply_first_offset(const AskedOffsets& asked, const FirstOffsetQuery& query, FirstOffset first,
+                        group::FetchedOffsets& fetched);
 
 }  // namespace broker::api

@@ -156,18 +156,15 @@ struct Pending : std::enable_shared_from_this<Pending> {
   Pending(Context& context, Reply<wire::OffsetFetchResponse> to)
       : node(context.node), reactor(context.reactor), reply(std::move(to)) {}
 
-  void check_missing(std::size_t place, Asked asked, GroupAnswer answer,
-                     std::vector<FirstOffsetQuery> queries) {
+  void check_first_offsets(std::size_t place, Asked asked, GroupAnswer answer,
+                           std::vector<FirstOffsetQuery> queries) {
     if (queries.empty()) return on_answer(place, std::move(asked), std::move(answer));
-    FirstOffsetQuery query = std::move(queries.back());
-    queries.pop_back();
+    FirstOffsetQuery query = queries.back();
     auto next = [self = shared_from_this(), place, asked = std::move(asked),
-                 answer = std::move(answer), rest = std::move(queries)](bool is_expected) mutable {
-      if (is_expected) {
-        refuse_missing(asked, std::get<group::FetchedOffsets>(*answer));
-        rest.clear();
-      }
-      self->check_missing(place, std::move(asked), std::move(answer), std::move(rest));
+                 answer = std::move(answer), rest = std::move(queries)](FirstOffset first) mutable {
+      apply_first_offset(asked, rest.back(), first, std::get<group::FetchedOffsets>(*answer));
+      rest.pop_back();
+      self->check_first_offsets(place, std::move(asked), std::move(answer), std::move(rest));
     };
     node.links->look_up_first_offset(std::move(query), reactor.executor, std::move(next));
   }
@@ -236,7 +233,7 @@ void ask_confirmed(Node& node, const GroupCaller& caller, AskedTogether together
     auto done = [all, i, is_refused, kept = std::move(asked)](GroupAnswer answer) mutable {
       if (answer && is_refused) answer = std::unexpected(ErrorCode::kNotCoordinator);
       auto queries = first_offset_queries(kept, answer);
-      all->check_missing(i, std::move(kept), std::move(answer), std::move(queries));
+      all->check_first_offsets(i, std::move(kept), std::move(answer), std::move(queries));
     };
     const std::string group_id = fetch.group_id;
     node.groups->ask(group_id, caller, std::move(fetch), std::move(done));

@@ -189,7 +189,7 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
 
 void OffsetRules::fetch(const Call& call, const FetchOffsets& request, Turn& turn) {
   const Group* group = groups_.find(request.group_id);
-  FetchedOffsets response;
+  FetchedOffsets response{.has_members = group != nullptr && !group->is_empty()};
   if (group != nullptr) response.error = group->check_fetch(request);
   if (response.error != ErrorCode::kNone) return turn.answer(call.token, std::move(response));
   auto put = [&](std::string_view topic, std::int32_t partition, const CommittedOffset& value) {

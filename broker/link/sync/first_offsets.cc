@@ -6,23 +6,19 @@
 
 #include "broker/link/core/followed_topics.h"
 #include "broker/link/sync/cluster_reads.h"
+#include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/sync_host.h"
 #include "common/base/level.h"
 #include "common/base/mutant.h"
 #include "common/meta/link_pattern.h"
-#include "proto/link.pb.h"
 
 namespace broker {
 namespace {
 
 // A consumer may have learned of a mirror from a broker with newer metadata.
 io::Task<bool> may_be_new_mirrors(SyncHost& host, const FirstOffsetQuery* query) {
-  const meta::Link& link = *query->image->link(query->link);
-  proto::SyncLinkRequest nothing;
-  nothing.set_source_cluster_id(link.source_cluster_id);
-  const auto reply = co_await host.submit(std::move(nothing));
-  const meta::ImagePtr latest = host.image_for(link);
-  if (!reply || latest == nullptr || latest->offset().value() < reply->offset()) co_return true;
+  const meta::ImagePtr latest = co_await confirmed_image(host, *query->image->link(query->link));
+  if (latest == nullptr) co_return true;
   co_return std::ranges::any_of(query->unknown, [&](const client::TopicPartition& each) {
     return latest->partition(each.first, each.second) != nullptr;
   });
@@ -42,7 +38,7 @@ bool lacks_later_topic(const FirstOffsetQuery& query, const GroupOffsets& here) 
 
 }  // namespace
 
-void FirstOffsetQuery::add(const client::TopicPartition& partition, bool is_provisional) {
+void FirstOffsetQuery::add(const client::TopicPartition& partition) {
   const meta::Link& settings = *image->link(link);
   if (settings.source_cluster_id.empty() || !meta::follows_group(settings, group) ||
       MUTANT("link-starts-groups-early"))
@@ -54,12 +50,11 @@ void FirstOffsetQuery::add(const client::TopicPartition& partition, bool is_prov
   } else if (is_provisional || settings.first_offsets_since != 0 ||
              image->level() < base::kLossLevel) {
     mirrored.insert(partition);
-    has_provisional = has_provisional || is_provisional;
   }
 }
 
 bool FirstOffsetQuery::presumes_offset() const {
-  return has_provisional || (!mirrored.empty() && image->level() >= base::kLossLevel);
+  return !mirrored.empty() && image->level() >= base::kLossLevel;
 }
 
 io::Task<void> expect_first_offset(SyncHost& host, const FirstOffsetQuery* query,

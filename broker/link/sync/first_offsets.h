@@ -3,6 +3,7 @@
 // meanwhile could skip the records that its group had not read at the source.
 #pragma once
 
+#include <cstdint>
 #include <set>
 #include <string>
 
@@ -14,7 +15,13 @@ namespace broker {
 
 class SyncHost;
 
-// The group has no offset here in these partitions, or only a provisional one.
+enum class FirstOffset : std::uint8_t {
+  kAbsent,
+  kExpected,
+  kOverdue,  // It is expected, but the group has waited long enough.
+};
+
+// The group has no offset here in these partitions.
 struct FirstOffsetQuery {
   meta::ImagePtr image;  // It is from before the group's offsets were read, and has the link.
   std::string link;
@@ -22,10 +29,11 @@ struct FirstOffsetQuery {
   bool is_share = false;
   std::set<client::TopicPartition> mirrored;
   std::set<client::TopicPartition> unknown;  // They may be mirrors that the image still lacks.
-  bool has_provisional = false;
+  // It has provisional offsets in `mirrored` instead, so nobody needs to be asked.
+  bool is_provisional = false;
 
   // Leaves out a partition for which the image shows that the link has no offset to copy.
-  void add(const client::TopicPartition& partition, bool is_provisional = false);
+  void add(const client::TopicPartition& partition);
   bool is_empty() const { return mirrored.empty() && unknown.empty(); }
   // Returns the answer for the case that nobody can be asked.
   bool presumes_offset() const;

@@ -61,19 +61,6 @@ TEST_F(LinkFirstOffsets, JudgesByTheOffsetsHereBeforeFinalization) {
   EXPECT_TRUE(expects("later"));
 }
 
-// Goal: a provisional offset is withheld whatever the metadata says, until the source has none.
-TEST_F(LinkFirstOffsets, WithholdsAProvisionalOffsetWhileTheSourceHasOne) {
-  here.finalize();
-  FirstOffsetQuery query{.image = here.image, .link = "old", .group = "g"};
-  query.add({"later", 0}, /*is_provisional=*/true);
-  there.groups["g"].offsets["later"] = 5;
-  EXPECT_TRUE(run(ask(query)));
-  there.groups["g"].error = wire::ErrorCode::kCoordinatorLoadInProgress;
-  EXPECT_TRUE(run(ask(query)));
-  there.groups.clear();
-  EXPECT_FALSE(run(ask(query)));
-}
-
 // Goal: a broker with old metadata does not take a new mirror for a topic that does not exist.
 TEST_F(LinkFirstOffsets, AsksTheControllerAboutUnknownTopics) {
   const meta::ImagePtr before = here.image;

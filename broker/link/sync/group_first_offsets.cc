@@ -1,10 +1,11 @@
-// Finds the partitions in which a step of GroupSync leaves a group without an offset, or with a
-// provisional one, and reports them.
+// Decides which offsets of a step of GroupSync are provisional, and reports the groups that it
+// leaves without an offset.
 #include <algorithm>
 #include <cstddef>
 
 #include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/group_pass.h"
+#include "common/base/level.h"
 
 namespace broker {
 namespace {
@@ -16,23 +17,19 @@ bool has_real_offset(const GroupOffsets& here, const client::TopicPartition& par
 
 }  // namespace
 
-// A group that has not moved may start at an earlier offset, once that is within the source's log.
-// A share group needs no provisional start, because it goes on at the first record that is left.
-void GroupSync::Group::find_unstarted(const meta::Image& image, const Limits& limits,
-                                      bool has_had_members) {
-  if (!here || status.is_share) return;
-  const bool has_moved = has_had_members || here->followed.size() < here->committed.size();
-  for (const auto& [partition, offset] : source.committed) {
-    const meta::Topic* topic = image.topic(partition.first);
-    const auto limit = limits.here.find(partition);
-    if (topic == nullptr || !topic->mirror || topic->mirror->is_promoted() ||
-        limit == limits.here.end() || has_real_offset(*here, partition))
-      continue;
-    const auto& firsts = topic->mirror->first_offsets;
-    const auto index = static_cast<std::size_t>(partition.second);
-    if (has_moved || (index < firsts.size() && limit->second.end < firsts[index]))
-      unstarted.insert(partition);
-  }
+// A share group goes on at the first record that is left anyway. Brokers of earlier releases would
+// show the metadata to clients, which is worth it only for a group that is in use here.
+bool GroupSync::Group::may_get_provisional_offsets(const meta::Image& image) const {
+  return here && !status.is_share &&
+         (image.level() >= base::kLossLevel || has_members ||
+          here->followed.size() < here->committed.size());
+}
+
+// A busy group may always be a little ahead of a mirror that has caught up.
+bool GroupSync::Group::awaits_first_copy(const meta::Link& link, const meta::Image& image,
+                                         const client::TopicPartition& partition) const {
+  return here && may_get_provisional_offsets(image) && !has_real_offset(*here, partition) &&
+         (image.level() < base::kLossLevel || image.link(link.name)->groups_ahead_since != 0);
 }
 
 // A transaction may hide the source's offset for long, and a failover needs some offset meanwhile.
@@ -45,59 +42,21 @@ void GroupSync::Group::add_offsets_for_unstable(const meta::Image& image) {
         topic->mirror->state != meta::MirrorState::kMirroring ||
         index >= topic->mirror->first_offsets.size())
       continue;
-    unstarted.insert(partition);
     commits.push_back(
         {partition, {.offset = 0, .metadata = std::string(kProvisionalOffsetMetadata)}});
   }
   std::ranges::sort(commits, {}, &Commit::partition);
 }
 
-void GroupSync::Group::mark_provisional(const client::TopicPartition& partition, bool is_short,
-                                        FollowedOffset& wanted) const {
-  if (is_short && unstarted.contains(partition)) {
-    wanted.metadata = kProvisionalOffsetMetadata;
-  } else if (wanted.metadata == kProvisionalOffsetMetadata) {
-    wanted.metadata.clear();
-  }
-}
-
 void GroupSync::report_first_offsets(Pass& pass, Group& group) {
-  const bool lacks_offset = group.lacks_first_offset() && !group.status.is_held;
-  const auto provisional = group.provisional_partition();
-  if (lacks_offset) {
+  if (group.lacks_first_offset() && !group.status.is_held) {
     pass.lacks_first_offsets = true;
     pass.skip(group.status.name,
-              "It may have no offset here yet in a partition, where its consumers wait for one or "
-              "start by their auto.offset.reset.");
-  } else if (provisional) {
-    pass.has_provisional_offsets = true;
-    pass.skip(group.status.name, "Its consumers of " + provisional->first +
-                                     (group.source.unstable.contains(*provisional)
-                                          ? " wait until its transaction at the source has ended."
-                                          : " wait until the mirrors have caught up.") +
-                                     " To go on sooner, stop them and run `moldau group seek`.");
+              "It may have no offset here yet in a partition, where its consumers would not start "
+              "at the source's offset.");
+    if (ahead_since_ == 0) is_ahead_unreported_ = true;
   }
-  if ((lacks_offset || provisional) && ahead_since_ == 0) is_ahead_unreported_ = true;
   if (group.has_members) group.report_only_first_offsets();
-}
-
-std::optional<client::TopicPartition> GroupSync::Group::provisional_partition() const {
-  if (!here) return std::nullopt;
-  std::set<client::TopicPartition> left = unstarted;
-  // The step may have left a partition out, as it does for an unstable offset.
-  for (const auto& [partition, offset] : here->committed) {
-    if (offset.metadata == kProvisionalOffsetMetadata &&
-        (source.unstable.contains(partition) || status.behind_on.contains(partition.first)))
-      left.insert(partition);
-  }
-  for (const Commit& each : commits) {
-    if (each.offset.metadata == kProvisionalOffsetMetadata) {
-      left.insert(each.partition);
-    } else if (!has_failed_commit) {
-      left.erase(each.partition);
-    }
-  }
-  return left.empty() ? std::nullopt : std::optional(*left.begin());
 }
 
 bool GroupSync::Group::lacks_first_offset() const {

@@ -64,7 +64,7 @@ io::Task<void> GroupSync::confirm_results(Pass& pass) {
   const meta::ImagePtr image = host_.image_for(pass.link);
   if (pass.lacks_first_offsets || image == nullptr || is_promoted_link(pass.link, *image))
     co_return;
-  bool has_results = ahead_since_ != 0 && !is_ahead_unreported_ && !pass.has_provisional_offsets;
+  bool has_results = ahead_since_ != 0 && !is_ahead_unreported_;
   if (has_results && !pass.followed.empty()) {
     if (!pass.has_looked) co_await look_at_ends(pass);
     has_results = barrier_.passed_look() >= ahead_look_;
@@ -133,7 +133,7 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
     const client::TopicPartition& partition = each.partition;
     FollowedOffset allowed{.offset = each.needs_results() ? starts.at(partition).value_or(-1)
                                                           : INT64_MAX};
-    if (group.unstarted.contains(partition)) allowed.metadata = kProvisionalOffsetMetadata;
+    if (group.may_get_provisional_offsets(image)) allowed.metadata = kProvisionalOffsetMetadata;
     if (const auto at = passed.offsets.find(partition);
         at != passed.offsets.end() && at->second.offset >= allowed.offset) {
       allowed = at->second;

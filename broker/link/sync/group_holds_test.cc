@@ -279,13 +279,14 @@ TEST_F(LinkGroupHolds, NamesAGroupWithoutAFirstOffset) {
   EXPECT_TRUE(groups->report().skipped.empty());
 }
 
-// Goal: a moved group's first offset is provisional until it is one that the source has had.
-TEST_F(LinkGroupHolds, GivesAMovedGroupNoEarlierFirstOffset) {
-  ours.groups["g"].state = "Stable";
+// Goal: a first offset is provisional until it is one that the source has had.
+TEST_F(LinkGroupHolds, MarksAnEarlierFirstOffset) {
+  here.finalize();
+  here.link.groups_ahead_since = 7;
+  here.store_link();
   ours.topic_ends["in"] = 10;
   EXPECT_EQ(pass_at(20), ours.start);
   EXPECT_EQ(ours.groups["g"].metadata, "moldau-provisional");
-  EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("consumers of in wait"));
   ours.topic_ends["in"] = 100;
   there.topic_ends["in"] = 200;
   EXPECT_EQ(pass(), 10);
@@ -303,7 +304,6 @@ TEST_F(LinkGroupHolds, GivesAProvisionalOffsetBesideATransaction) {
   EXPECT_EQ(pass_at(20), 0);
   EXPECT_EQ(pass(), 0);
   EXPECT_EQ(ours.groups["g"].metadata, "moldau-provisional");
-  EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("its transaction"));
   EXPECT_THAT(groups->report().topics_awaiting_transactions, testing::ElementsAre("in"));
   there.groups["g"].unstable = {};
   EXPECT_EQ(pass(), 20);

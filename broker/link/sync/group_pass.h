@@ -37,6 +37,8 @@ io::Task<void> limit_to_shared_records(SyncHost& host, meta::ImagePtr image,
                                        std::map<client::TopicPartition, OffsetLimit>* limits,
                                        client::FirstError* errors);
 
+// Returns null unless this broker's metadata is as new as the controller's was at the call.
+io::Task<meta::ImagePtr> confirmed_image(SyncHost& host, meta::Link link);
 // Returns the partitions of `asked` whose leader in `image` the controller does not confirm. A
 // broker that is cut off from it may still ask a former leader.
 io::Task<std::vector<client::TopicPartition>> unconfirmed_leaders(
@@ -62,8 +64,6 @@ struct GroupSync::Group {
   const admin::ListedGroup* listed_here = nullptr;
   std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
   std::vector<Commit> commits;       // They are sorted by partition, but removals come last.
-  // In these partitions, an offset below the source's is only provisional.
-  std::set<client::TopicPartition> unstarted;
   bool has_failed_commit = false;
   bool has_failed_configs = false;
   bool has_members = false;  // It is followed beside its members here. A takeover leaves it unset.
@@ -85,14 +85,11 @@ struct GroupSync::Group {
   void find_replays(std::optional<Waiting>& waiting);
   // Returns whether the step has left it without an offset that it should have.
   bool lacks_first_offset() const;
-  // Gives `wanted` or takes from it the metadata of a provisional offset.
-  void mark_provisional(const client::TopicPartition& partition, bool is_short,
-                        FollowedOffset& wanted) const;
-  // Fills `unstarted`.
-  void find_unstarted(const meta::Image& image, const Limits& limits, bool has_had_members);
+  bool may_get_provisional_offsets(const meta::Image& image) const;
+  // Returns whether an offset at the mirror's end, below the source's, would be provisional.
+  bool awaits_first_copy(const meta::Link& link, const meta::Image& image,
+                         const client::TopicPartition& partition) const;
   void add_offsets_for_unstable(const meta::Image& image);
-  // Returns a partition in which the step has left it with a provisional offset.
-  std::optional<client::TopicPartition> provisional_partition() const;
   // A promotion waits only for the first offsets of a group that has moved, which may still have
   // members at the source too.
   void report_only_first_offsets();
@@ -128,7 +125,6 @@ struct GroupSync::Pass {
   bool is_complete = true;
   bool has_looked = false;
   bool lacks_first_offsets = false;
-  bool has_provisional_offsets = false;
   client::FirstError errors;
 
   void skip(const std::string& name, std::string reason, const char* kind = "group") {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/group_pass.h"
 
 namespace broker {
@@ -76,7 +77,6 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
   for (Group& group : groups) {
     if (!group.here) continue;
     if (limits) {
-      group.find_unstarted(*image, *limits, histories_[group.status.name].has_had_members);
       decide(pass, *image, *limits, group);
       group.add_offsets_for_unstable(*image);
       remove_gone_offsets(*limits, group);
@@ -91,7 +91,7 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
     if (group.has_failed_configs) group.mark_all_behind();
     pass.followed.push_back(std::move(group.status));
   }
-  if (pass.lacks_first_offsets || pass.has_provisional_offsets) co_await report_groups_ahead(pass);
+  if (pass.lacks_first_offsets) co_await report_groups_ahead(pass);
 }
 
 void GroupSync::Group::add_differences(client::Positions& largest,
@@ -231,7 +231,8 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
     const bool is_short = wanted.offset < source.offset && here.offset < source.offset &&
                           !limit->second.is_final &&
                           !is_beyond_source(limits.source_ends, partition, source.offset);
-    group.mark_provisional(partition, is_short, wanted);
+    if (is_short && group.awaits_first_copy(pass.link, image, partition))
+      wanted.metadata = kProvisionalOffsetMetadata;
     sighting.here = has_offset ? &here : nullptr;
     sighting.wanted = &wanted;
     sighting.is_promoted = !image.topic(topic)->is_mirror();

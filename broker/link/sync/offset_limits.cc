@@ -95,15 +95,19 @@ io::Task<void> limit_to_shared_records(SyncHost& host, meta::ImagePtr image,
   lower_to(co_await read_epoch_ends(host.local(), std::move(ours)));
 }
 
+io::Task<meta::ImagePtr> confirmed_image(SyncHost& host, meta::Link link) {
+  proto::SyncLinkRequest nothing;
+  nothing.set_source_cluster_id(link.source_cluster_id);
+  const auto reply = co_await host.submit(std::move(nothing));
+  const meta::ImagePtr latest = reply ? host.image_for(link) : nullptr;
+  co_return latest != nullptr && latest->offset().value() >= reply->offset() ? latest : nullptr;
+}
+
 io::Task<std::vector<client::TopicPartition>> unconfirmed_leaders(
     SyncHost& host, meta::Link link, meta::ImagePtr image, std::vector<OffsetQuestion> asked) {
   std::vector<client::TopicPartition> unconfirmed;
   if (asked.empty()) co_return unconfirmed;
-  proto::SyncLinkRequest nothing;
-  nothing.set_source_cluster_id(link.source_cluster_id);
-  const auto reply = co_await host.submit(std::move(nothing));
-  meta::ImagePtr latest = reply ? host.image_for(link) : nullptr;
-  if (latest != nullptr && latest->offset().value() < reply->offset()) latest = nullptr;
+  const meta::ImagePtr latest = co_await confirmed_image(host, std::move(link));
   for (const OffsetQuestion& each : asked) {
     const auto& [topic, index] = each.partition;
     const meta::Partition* now = latest ? latest->partition(topic, index) : nullptr;
