@@ -3,13 +3,13 @@
 import shutil
 from pathlib import Path
 
-from confluent_kafka import OFFSET_INVALID
+from confluent_kafka import OFFSET_INVALID, Consumer, TopicPartition
 
 from harness.checks import equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
 from harness.wait import until_equal
-from link.clients import Reader, commit, committed, write
+from link.clients import READING, Reader, commit, committed, write
 from link.steps import await_caught_up, await_problems, create_topic, mirror_all, run_tests, two_nodes
 from link.test_retention import losses
 
@@ -115,10 +115,33 @@ def mirror_a_topic_of_a_moved_group(sites: Sites) -> None:
     equal(losses(sites, b), [], "the losses")
 
 
+def pass_a_group_that_was_set_back(sites: Sites) -> None:
+    a, b = (node.bootstrap for node in two_nodes(sites))
+    for topic in "orders", "results":
+        create_topic(sites, a, topic, 1)
+        write(a, [topic], 20)
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("promote", "--topics", "results", "--yes")
+    write(a, ["results"], 1)  # No mirror gets this record, so it holds the offset back.
+    commit(a, "billing", "orders", [15])
+    await_offset(b, "billing", 0)
+    equal(losses(sites, b), [], "the losses before retention")
+    link.run("failover", "--yes")
+    sites.commands(b).run("topic", "delete-records", "orders", "--before", "10", "--yes")
+    slow = Consumer({"bootstrap.servers": b, "group.id": "billing", "auto.offset.reset": "latest", **READING})
+    slow.assign([TopicPartition("orders", 0, 3)])
+    equal([each.offset() for each in slow.consume(10, TIMEOUT)], list(range(10, 20)), "the records that are left")
+    slow.close()
+    loss, = link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "repeated"])
+    equal((loss["start_offset"], loss["end_offset"]), (3, 10), "the deleted offsets")
+
+
 def run_groups(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "groups: offsets stay where the source's log has diverged": truncate_the_source,
         "groups: a failover lowers offsets that a truncated mirror has lost": truncate_the_mirror,
         "groups: a reset and a deletion at the source survive a restart here": reset_during_a_restart})
-    run_tests(suite, sites, {"groups: a moved group reads a later topic whole": mirror_a_topic_of_a_moved_group},
-              long=True)
+    run_tests(suite, sites, {
+        "groups: a moved group reads a later topic whole": mirror_a_topic_of_a_moved_group,
+        "groups: retention does not send a repeating group to the end": pass_a_group_that_was_set_back}, long=True)

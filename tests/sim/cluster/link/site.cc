@@ -15,6 +15,8 @@
 #include "common/wire/msg/delete_topics_response.h"
 #include "common/wire/msg/elect_leaders_request.h"
 #include "common/wire/msg/elect_leaders_response.h"
+#include "common/wire/msg/fetch_request.h"
+#include "common/wire/msg/fetch_response.h"
 #include "common/wire/msg/incremental_alter_configs_request.h"
 #include "common/wire/msg/incremental_alter_configs_response.h"
 #include "common/wire/msg/moldau_admin_request.h"
@@ -192,6 +194,14 @@ bool Site::delete_records(const std::string& topic, std::int32_t partition, std:
                                     std::to_string(offset));
   const auto response = ask<wire::DeleteRecordsResponse>(leader_of(topic, partition), request, 2);
   return response && response->topics.at(0).partitions.at(0).error_code == wire::ErrorCode::kNone;
+}
+
+std::optional<wire::ErrorCode> Site::fetch(const std::string& topic, std::int64_t offset) {
+  wire::FetchRequest request;
+  request.topics.push_back({.topic = topic, .partitions = {{.fetch_offset = offset}}});
+  const auto response = ask<wire::FetchResponse>(leader_of(topic, 0), request, 11);
+  if (!response) return std::nullopt;
+  return response->responses.at(0).partitions.at(0).error_code;
 }
 
 bool Site::elect_uncleanly(const std::string& topic, std::int32_t partition) {

@@ -51,6 +51,8 @@ class Site {
   bool set_config(const std::string& topic, const std::string& key, const std::string& value);
   bool delete_records(const std::string& topic, std::int32_t partition, std::int64_t offset);
   bool elect_uncleanly(const std::string& topic, std::int32_t partition);
+  // Fetches partition 0 as a consumer in one attempt, and returns its error.
+  std::optional<wire::ErrorCode> fetch(const std::string& topic, std::int64_t offset);
   // Raises the leader epoch of a partition as many elections would. It makes one attempt.
   void raise_leader_epoch(const std::string& topic, std::int32_t by);
   // Calls a method of the controllers or of a broker through MoldauAdmin, as the command line does.

@@ -27,6 +27,7 @@ class MovedConsumer final : public Application {
   MovedConsumer(Context context, client::TopicPartition late)
       : Application(context, "consumer", 200), late_(std::move(late)) {}
 
+  std::optional<std::int64_t> first_start;
   std::optional<std::int64_t> start;
 
  private:
@@ -39,12 +40,11 @@ class MovedConsumer final : public Application {
     const std::map<std::string, std::vector<std::int32_t>> asked{{late_.first, {late_.second}}};
     const auto offsets = co_await client::fetch_start_offsets(kafka_, kCopierGroup, asked);
     CO_RETURN_IF_ERROR(offsets);
-    // From an earlier offset, retention could send it to the end.
-    if (offsets->empty() ||
-        offsets->at(late_).offset != (late_.first == kJobs ? kFirstUnread : 0)) {
+    if (offsets->empty() || offsets->at(late_).offset > (late_.first == kJobs ? kFirstUnread : 0)) {
       facts_.wrong("a consumer of a moved group may skip records");
     } else {
       start = offsets->at(late_).offset;
+      if (!first_start) first_start = start;
     }
     co_return client::Try<void>();
   }
@@ -123,6 +123,44 @@ void check_new_group_has_no_offset(Deployment& run, Region& target) {
   if (offsets && !offsets->empty()) run.facts.wrong("a new group has an offset");
 }
 
+// The source does not tell the group's offset until this transaction has ended.
+Step commit_without_end(LedgerProducer& producer) {
+  CO_RETURN_IF_ERROR(co_await producer.begin());
+  client::Committer committer{.group = kCopierGroup};
+  client::CommittedOffsets offsets{{{kJobs, 0}, {kFirstUnread}}};
+  co_return co_await producer.commit_offsets(std::move(committer), std::move(offsets));
+}
+
+// The records that the group has read at the source go, while a slow consumer is still at `start`.
+void pass_consumer(Deployment& run, Region& writable, Region& target, std::int64_t start) {
+  run.await("no records are deleted",
+            [&] { return writable.delete_records(kJobs, 0, kFirstUnread) ? "" : kJobs; });
+  run.await("the consumer is not reported", [&] {
+    const auto error = target.fetch(kJobs, start);
+    if (error == wire::ErrorCode::kOffsetOutOfRange)
+      run.facts.wrong("auto.offset.reset applies to a consumer that the link has set back");
+    const meta::Image& image = target.image();
+    const bool is_reported = !meta::losses_of(image, image.topic(kJobs)->id, 0).empty();
+    return error == wire::ErrorCode::kNone && is_reported == (start < kFirstUnread) ? "" : kJobs;
+  });
+}
+
+void mirror_late_partition(Deployment& run, LinkCommands& link, bool grows) {
+  if (run.random.chance(3, 4)) run.start_faults();
+  run.run_for_up_to(2000);
+  if (!grows) run.await("the link is not updated", [&] { return link.select({"*"}) ? "" : "no"; });
+  run.await("the link is not resumed", [&] { return link.set_paused(false) ? "" : "no"; });
+  if (run.random.chance(1, 2)) {
+    run.run_for_up_to(500);
+    run.faults.separate_sites();
+    run.run_for_up_to(30'000);
+    run.faults.end_separation();
+  }
+  run.run_for_up_to(4000);
+  run.heal();
+  run.await("the link is not updated", [&] { return link.select({"*"}) ? "" : "no"; });
+}
+
 void move_groups(Deployment& run) {
   Region& source = *run.primary;
   Region& target = run.add_region();
@@ -143,27 +181,29 @@ void move_groups(Deployment& run) {
   run.await_steps(consumer, 2);
   run.await_steps(worker, 10);
   worker.wants_jobs = run.random.chance(1, 2);
-  if (run.random.chance(3, 4)) run.start_faults();
-  run.run_for_up_to(2000);
-  if (!grows) run.await("the link is not updated", [&] { return link.select({"*"}) ? "" : "no"; });
-  run.await("the link is not resumed", [&] { return link.set_paused(false) ? "" : "no"; });
-  if (run.random.chance(1, 2)) {
-    run.run_for_up_to(500);
-    run.faults.separate_sites();
-    run.run_for_up_to(8000);
-    run.faults.end_separation();
-  }
-  run.run_for_up_to(4000);
-  run.heal();
-  run.await("the link is not updated", [&] { return link.select({"*"}) ? "" : "no"; });
+  LedgerProducer producer(run.world, source.kafka, run.ledger, "copier");
+  if (!grows && run.random.chance(1, 2))
+    run.insist(source, "open a transaction", [&](Client&) { return commit_without_end(producer); });
+  mirror_late_partition(run, link, grows);
   check_new_group_has_no_offset(run, target);
+  run.await("the consumer waits", [&] { return consumer.start ? "" : consumer.to_string(); });
+  run.await("the backlog is not copied", [&] {
+    return target.fetch(kJobs, 2 * kFirstUnread) == wire::ErrorCode::kNone ? "" : kJobs;
+  });
+  const bool fails_over = !grows && run.random.chance(1, 3);
+  if (fails_over) {
+    run.await("offsets are missing",
+              [&] { return target.image().link("old")->first_offsets_since == 0 ? "" : kJobs; });
+    run.await("the link is not failed over", [&] { return link.fail_over(); });
+  }
+  if (!grows)
+    pass_consumer(run, fails_over ? target : source, target, consumer.first_start.value_or(0));
+  run.insist(source, "abort the transaction", [&](Client&) { return producer.begin(); });
   run.await("the consumer does not get the source's offset", [&] {
     return consumer.start == (grows ? 0 : kFirstUnread) ? "" : consumer.to_string();
   });
   const base::Instant began = run.world.now();
-  run.await("the topics are not promoted", [&] {
-    return target.image().topic(kJobs) != nullptr ? link.promote(began) : "a mirror is missing";
-  });
+  if (!fails_over) run.await("the topics are not promoted", [&] { return link.promote(began); });
   worker.wants_jobs = true;
   run.await("the worker skips a job",
             [&] { return worker.has_first_job ? "" : worker.to_string(); });
