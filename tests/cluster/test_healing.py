@@ -134,7 +134,8 @@ def copy_what_was_compacted_differently(binaries, folder):
     cluster = Cluster(folder, binaries, controllers=1, settings=SCRUB)
     behind = cluster.broker(3)
     behind.settings["log.cleaner.enable"] = "false"
-    commands = with_segments(cluster, binaries, "-c", "cleanup.policy=compact",
+    # The first round leaves out a segment that is not durable yet. That alone has a dirty ratio of only 0.5.
+    commands = with_segments(cluster, binaries, "-c", "cleanup.policy=compact", "-c", "min.cleanable.dirty.ratio=0",
                              "-c", "min.compaction.lag.ms=3000000000000")
     commands.run("topic", "alter", "t", "--delete-config", "min.compaction.lag.ms")
     until("the others are compacted", 60, lambda: all(len(segments(each)) == 2 for each in cluster.brokers[:2]))
