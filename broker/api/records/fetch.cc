@@ -236,7 +236,9 @@ void FetchOperation::read() {
     if (follower_) request.follower->throttled_bytes_max = may_send - throttled_bytes_;
     auto outcome = reader_.read(*item.partition, request, item.answer);
     if (item.answer.error == ErrorCode::kOffsetOutOfRange && !follower_ &&
-        continues_at_log_start(item)) [[unlikely]] {
+        is_in_leading_gap(
+            meta::losses_of(*node_.image(), item.partition->topic_id(), item.target->key.partition),
+            request.from, item.answer.log_start)) [[unlikely]] {
       request.from = std::exchange(item.answer, {}).log_start;
       request.last_fetched_epoch.reset();
       item.target->fetch_offset = request.from.value();

@@ -3,9 +3,9 @@
 #include <vector>
 
 #include "broker/api/records/fetch.h"
-#include "broker/api/records/fetch_position.h"
 #include "broker/link/core/repeated_records.h"
 #include "broker/membership/loss_reports.h"
+#include "common/record/builder.h"
 
 namespace broker::api {
 
@@ -16,15 +16,16 @@ bool FetchOperation::is_own_client(const Context& context) {
          (software == "unknown" && context.client_id.starts_with("broker-"));
 }
 
-bool FetchOperation::continues_at_log_start(const Item& item) {
+// The consumer gets an empty batch that ends at the start, as after a compaction. The first real
+// batch may begin with deleted records, which a consumer hides only if they are below its position.
+void FetchOperation::move_to_log_start(const Item& item, wire::FetchResponse::PartitionData& out) {
   const meta::ImagePtr image = node_.image();
   const base::Uuid id = item.partition->topic_id();
   const std::int32_t index = item.target->key.partition;
   const base::Offset from(item.target->fetch_offset);
   const base::Offset start = item.answer.log_start;
-  if (is_in_leading_gap(meta::losses_of(*image, id, index), from, start)) return true;
   const meta::Topic* topic = image->topic(id);
-  if (is_own_client_ || from >= start || topic == nullptr || !topic->mirror) return false;
+  if (is_own_client_ || from >= start || topic == nullptr || !topic->mirror) return;
   LossReports& reports = *node_.loss_reports;
   const std::vector<meta::Loss> topic_losses = reports.of(id, -1);
   std::vector<meta::Loss> partition_losses = reports.of(id, index);
@@ -32,9 +33,11 @@ bool FetchOperation::continues_at_log_start(const Item& item) {
     if (each.topic_id == id && each.partition == index) partition_losses.push_back(each);
   }
   const PassedFetch passed{*topic, index, from, start, topic_losses, partition_losses};
-  if (!passed.continues_at_log_start(node_.clock.wall_ms())) return false;
+  if (!passed.continues_at_log_start(node_.clock.wall_ms())) return;
   if (passed.needs_loss()) reports.record(passed.loss());
-  return true;
+  out.error_code = wire::ErrorCode::kNone;
+  out.records = wire::Records::of(empty_batches_.emplace_back(
+      record::build_empty_batch({.base_offset = start - 1}, 0, record::kNoTimestamp)));
 }
 
 }  // namespace broker::api

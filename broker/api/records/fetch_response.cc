@@ -111,6 +111,7 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
   } else {
     out.records = wire::Records::of({});
   }
+  if (answer.error == ErrorCode::kOffsetOutOfRange && !follower_) move_to_log_start(item, out);
   // After an error, the next response includes the partition even if nothing has changed.
   item.target->told = answer.error == ErrorCode::kNone;
   item.target->told_high_watermark = answer.high_watermark.value();
