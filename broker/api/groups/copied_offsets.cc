@@ -17,7 +17,7 @@ bool is_rewound(const group::FetchedOffset& offset) {
 }
 
 bool is_provisional(const group::FetchedOffset& offset) {
-  return offset.is_followed && offset.metadata == kProvisionalOffsetMetadata;
+  return offset.is_followed && offset.metadata.starts_with(kProvisionalOffsetMetadata);
 }
 
 // Consumers ask again at both errors. Tools that list all offsets without requiring stable ones get
@@ -61,7 +61,7 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
 bool store_repeat_notice(Node& node, const AskedOffsets& asked, const meta::Topic& topic,
                          bool has_members) {
   const meta::Image& image = *asked.image;
-  if (image.level() < base::kLossLevel && has_members && image.brokers().size() > 1)
+  if (image.level() < base::kLossLevel && has_members)
     node.loss_reports->record(loss_by_unstored_notice(topic, asked.request.group_id));
   return node.loss_reports->record(repeat_notice(topic, node.clock.wall_ms())) ||
          image.losses().size() >= meta::kLossesMax;
@@ -69,8 +69,12 @@ bool store_repeat_notice(Node& node, const AskedOffsets& asked, const meta::Topi
 
 }  // namespace
 
-bool has_link_metadata(const group::FetchedOffset& offset) {
-  return is_rewound(offset) || is_provisional(offset);
+std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffset& offset) {
+  if (asked.wants_followed || (!is_rewound(offset) && !is_provisional(offset)))
+    return offset.metadata;
+  const std::string own =
+      is_rewound(offset) ? "" : offset.metadata.substr(kProvisionalOffsetMetadata.size());
+  return asked.is_link && own.empty() ? std::string(kProvisionalOffsetMetadata) : own;
 }
 
 bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
@@ -102,8 +106,8 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
     if (is_provisional(each) && topic.is_mirror() && image->level() >= base::kLossLevel &&
         each.offset < first_copied_offset(topic, each.at.partition))
       each.offset = 0;
-    const bool is_set_back =
-        has_link_metadata(each) || each.leader_epoch == kHeldOffsetEpoch || each.offset > limited;
+    const bool is_set_back = is_rewound(each) || is_provisional(each) ||
+                             each.leader_epoch == kHeldOffsetEpoch || each.offset > limited;
     if (is_set_back && asked.request.topics &&
         !store_repeat_notice(node, asked, topic, fetched.has_members))
       refuse_for_now(asked, each, fetched);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "broker/api/groups/group_ask.h"
@@ -24,6 +25,7 @@ struct AskedOffsets {
   bool require_stable = false;
   // A link reads the offsets as they are stored, with their marks, in order to replace them.
   bool wants_followed = false;
+  bool is_link = false;  // The client is another cluster's link.
 
   bool by_id() const { return version >= kTopicIdSince; }
   const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
@@ -36,8 +38,8 @@ struct AskedOffsets {
   }
 };
 
-// Returns whether the metadata is the link's own, which consumers do not see.
-bool has_link_metadata(const group::FetchedOffset& offset);
+// Consumers do not see the link's marks. Another cluster's link does, and passes them on.
+std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffset& offset);
 bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset);
 void limit_to_promotions(Node& node, const AskedOffsets& asked,
                          const std::set<client::TopicPartition>& looked_up,

@@ -91,7 +91,7 @@ ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) 
           .committed_leader_epoch = offset.is_followed && !asked.wants_followed
                                         ? std::max(offset.leader_epoch, -1)
                                         : offset.leader_epoch,
-          .metadata = has_link_metadata(offset) && !asked.wants_followed ? "" : offset.metadata,
+          .metadata = visible_metadata(asked, offset),
           .error_code = offset.error,
           .moldau_is_followed = asked.wants_followed && offset.is_followed};
 }
@@ -256,7 +256,8 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
                 .version = context.version,
                 .image = image,
                 .require_stable = request.require_stable,
-                .wants_followed = request.moldau_wants_followed};
+                .wants_followed = request.moldau_wants_followed,
+                .is_link = context.use.software_name == "moldau-link"};
     ++all->missing;
     const auto partition = context.node.groups->partition_of(groups[i].group_id);
     AskedTogether& together = by_partition[partition ? partition->index() : -1];

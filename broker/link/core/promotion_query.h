@@ -33,8 +33,8 @@ inline constexpr std::int32_t kHeldOffsetEpoch = -2;
 // An offset has this metadata if a reversal has set it to the first record. It then stays although
 // the source lacks it, and rises with the log's start. Consumers do not see the metadata.
 inline constexpr std::string_view kRewoundOffsetMetadata = "moldau-rewound";
-// An offset has this metadata if it lies near the log's start only because the link cannot copy the
-// source's yet. It rises with that start too. See repeated_records.h for consumers that get it.
+// An offset's metadata begins with this if the link cannot copy the source's later offset yet. It
+// rises with the log's start too. See repeated_records.h for the consumers that get it.
 inline constexpr std::string_view kProvisionalOffsetMetadata = "moldau-provisional";
 
 // Returns whether an offset that a link has committed may lie beyond the promotion, now or after

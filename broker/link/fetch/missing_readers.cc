@@ -51,7 +51,7 @@ struct ReaderSearch {
     for (std::size_t i = 0; i < groups.size(); ++i) {
       if (!stored[i]) continue;
       for (const auto& [partition, offset] : stored[i]->committed) {
-        if (offset.metadata == kProvisionalOffsetMetadata)
+        if (offset.metadata.starts_with(kProvisionalOffsetMetadata))
           waiting.emplace(groups[i].name, partition);
       }
     }

@@ -12,23 +12,27 @@ namespace {
 
 bool has_real_offset(const GroupOffsets& here, const client::TopicPartition& partition) {
   const auto found = here.committed.find(partition);
-  return found != here.committed.end() && found->second.metadata != kProvisionalOffsetMetadata;
+  return found != here.committed.end() &&
+         !found->second.metadata.starts_with(kProvisionalOffsetMetadata);
 }
 
 }  // namespace
 
-// A share group goes on at the first record that is left anyway. Brokers of earlier releases would
-// show the metadata to clients, which is worth it only for a group that is in use here.
-bool GroupSync::Group::may_get_provisional_offsets(const meta::Image& image) const {
-  return here && !status.is_share &&
-         (image.level() >= base::kLossLevel || has_members ||
-          here->followed.size() < here->committed.size());
+// A share group goes on at the first record that is left anyway. Brokers of earlier releases show
+// the mark to clients, where it must not spoil an application's own metadata.
+void GroupSync::Group::mark_provisional(const meta::Image& image, FollowedOffset& offset) const {
+  std::string& metadata = offset.metadata;
+  if (status.is_share || metadata.starts_with(kProvisionalOffsetMetadata) ||
+      metadata == kRewoundOffsetMetadata || (image.level() < base::kLossLevel && !metadata.empty()))
+    return;
+  if (metadata.size() > kHeldMetadataBytesMax) metadata.clear();
+  metadata.insert(0, kProvisionalOffsetMetadata);
 }
 
 // A busy group may always be a little ahead of a mirror that has caught up.
 bool GroupSync::Group::awaits_first_copy(const meta::Link& link, const meta::Image& image,
                                          const client::TopicPartition& partition) const {
-  return here && may_get_provisional_offsets(image) && !has_real_offset(*here, partition) &&
+  return here && !has_real_offset(*here, partition) &&
          (image.level() < base::kLossLevel || image.link(link.name)->groups_ahead_since != 0);
 }
 

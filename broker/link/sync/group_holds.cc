@@ -14,8 +14,8 @@
 namespace broker {
 namespace {
 
-// An offset waits without longer metadata. The group's latest offset always gets all of it.
-constexpr std::size_t kWaitingMetadataBytesMax = 256;
+// A busy group's offsets are always held for a pass or two. After this long, they are provisional.
+constexpr std::chrono::seconds kRoutineHoldMax{5};
 
 // Brokers of earlier releases would hand the mark to consumers.
 std::int32_t held_epoch(const meta::Image& image) {
@@ -129,11 +129,12 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
     history.waiting = {
         .look = barrier_.last_look(), .read_at = pass.began, .copied_as_of = copied_as_of};
   }
+  const bool is_delayed = history.waiting->delay(pass.began) > kRoutineHoldMax;
   for (Group::Commit& each : std::exchange(group.commits, {})) {
     const client::TopicPartition& partition = each.partition;
     FollowedOffset allowed{.offset = each.needs_results() ? starts.at(partition).value_or(-1)
                                                           : INT64_MAX};
-    if (group.may_get_provisional_offsets(image)) allowed.metadata = kProvisionalOffsetMetadata;
+    group.mark_provisional(image, allowed);
     if (const auto at = passed.offsets.find(partition);
         at != passed.offsets.end() && at->second.offset >= allowed.offset) {
       allowed = at->second;
@@ -150,28 +151,34 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
     OffsetHistory forgotten;
     OffsetHistory& known = remember(history, partition, forgotten);
     if (begins && &known != &forgotten) {
-      if (each.offset.metadata.size() > kWaitingMetadataBytesMax) each.offset.metadata.clear();
+      if (each.offset.metadata.size() > kHeldMetadataBytesMax) each.offset.metadata.clear();
       history.waiting->offsets[partition] = each.offset;
     }
     if (allowed.leader_epoch < 0 && !group.status.is_share)
       allowed.leader_epoch = held_epoch(image);
+    if (is_delayed) group.mark_provisional(image, allowed);
     known.on_commit(allowed);
     if (allowed.offset > each.expected || (each.is_replay && allowed.offset >= 0)) {
       group.commits.push_back({partition, std::move(allowed), each.expected});
     } else if (each.expected >= 0 && !group.status.is_share) {
-      const client::CommittedOffset& here = group.here->committed.at(partition);
-      // The hold may outlast the link. See may_be_held() for what the epoch then tells.
-      const bool is_lasting = barrier_.hold().cause == OffsetHold::Cause::kNoLongerCopied ||
-                              !image.topic(partition.first)->is_mirror();
-      const std::int32_t epoch =
-          is_lasting && known.is_own() ? held_epoch(image) : here.leader_epoch;
-      if (epoch != here.leader_epoch ||
-          known.take_renewal(host_.local().now(), renewal_interval())) {
-        group.commits.push_back(
-            {partition, {here.offset, epoch, here.metadata}, each.expected, known.is_own()});
-      }
+      keep_held_offset(image, partition, is_delayed, known, group);
     }
   }
+}
+
+// Commits the offset that the group has here again, if it needs a mark or a renewal.
+void GroupSync::keep_held_offset(const meta::Image& image, const client::TopicPartition& partition,
+                                 bool is_delayed, OffsetHistory& known, Group& group) {
+  const client::CommittedOffset& stored = group.here->committed.at(partition);
+  const FollowedOffset here{stored.offset, stored.leader_epoch, stored.metadata};
+  FollowedOffset kept = here;
+  // The hold may outlast the link. See may_be_held() for what the epoch then tells.
+  const bool is_lasting = barrier_.hold().cause == OffsetHold::Cause::kNoLongerCopied ||
+                          !image.topic(partition.first)->is_mirror();
+  if (known.is_own() && is_lasting) kept.leader_epoch = held_epoch(image);
+  if (known.is_own() && (is_lasting || is_delayed)) group.mark_provisional(image, kept);
+  if (kept != here || known.take_renewal(host_.local().now(), renewal_interval()))
+    group.commits.push_back({partition, std::move(kept), here.offset, known.is_own()});
 }
 
 void GroupSync::report_hold(Pass& pass, const meta::Topic& topic, const Waiting& waiting,
@@ -191,7 +198,7 @@ void GroupSync::report_hold(Pass& pass, const meta::Topic& topic, const Waiting&
       group.status.behind_on.insert(topic.name);
       break;
   }
-  const base::Duration delay = pass.began - waiting.copied_as_of.value_or(waiting.read_at);
+  const base::Duration delay = waiting.delay(pass.began);
   pass.held.delay =
       std::max<base::Duration>({pass.held.delay, delay, std::chrono::milliseconds(1)});
   if (!waiting.copied_as_of) pass.held.may_be_delayed_longer = true;

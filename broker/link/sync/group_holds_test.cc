@@ -297,6 +297,22 @@ TEST_F(LinkGroupHolds, MarksAnEarlierFirstOffset) {
   EXPECT_TRUE(groups->report().skipped.empty());
 }
 
+// Goal: an offset that was copied becomes provisional in a long hold, and keeps its metadata.
+TEST_F(LinkGroupHolds, MarksAnOffsetThatIsHeldForLong) {
+  here.finalize();
+  there.groups["g"].metadata = "own";
+  EXPECT_EQ(pass_at(20), 20);
+  there.topic_ends["out"] = 200;
+  EXPECT_EQ(pass_at(30), 20);
+  EXPECT_EQ(ours.groups["g"].metadata, "own");
+  EXPECT_EQ(pass_for_a_while(), 20);
+  EXPECT_EQ(pass(), 20);
+  EXPECT_EQ(ours.groups["g"].metadata, std::string("moldau-provisional") + "own");
+  ours.topic_ends["out"] = 200;
+  EXPECT_EQ(pass(), 30);
+  EXPECT_EQ(ours.groups["g"].metadata, "own");
+}
+
 // Goal: a transaction at the source leaves no group without an offset, and is named as the cause.
 TEST_F(LinkGroupHolds, GivesAProvisionalOffsetBesideATransaction) {
   ours.groups["g"].state = "Stable";

@@ -14,6 +14,9 @@
 
 namespace broker {
 
+// An offset that is held back loses longer metadata. The group's latest one always gets all of it.
+inline constexpr std::size_t kHeldMetadataBytesMax = 256;
+
 // Returns null unless the link follows offsets in the partition. It does so if that holds records
 // of the source or is about to, but not after a failover.
 const meta::Topic* followed_topic(const meta::Link& link, const meta::Image& image,
@@ -85,7 +88,7 @@ struct GroupSync::Group {
   void find_replays(std::optional<Waiting>& waiting);
   // Returns whether the step has left it without an offset that it should have.
   bool lacks_first_offset() const;
-  bool may_get_provisional_offsets(const meta::Image& image) const;
+  void mark_provisional(const meta::Image& image, FollowedOffset& offset) const;
   // Returns whether an offset at the mirror's end, below the source's, would be provisional.
   bool awaits_first_copy(const meta::Link& link, const meta::Image& image,
                          const client::TopicPartition& partition) const;

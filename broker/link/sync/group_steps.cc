@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/group_pass.h"
 
 namespace broker {
@@ -232,7 +231,7 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
                           !limit->second.is_final &&
                           !is_beyond_source(limits.source_ends, partition, source.offset);
     if (is_short && group.awaits_first_copy(pass.link, image, partition))
-      wanted.metadata = kProvisionalOffsetMetadata;
+      group.mark_provisional(image, wanted);
     sighting.here = has_offset ? &here : nullptr;
     sighting.wanted = &wanted;
     sighting.is_promoted = !image.topic(topic)->is_mirror();

@@ -82,6 +82,8 @@ class GroupSync {
     std::int64_t look = 0;
     base::Instant read_at;
     std::optional<base::Instant> copied_as_of;  // The offsets here are as new as this, if known.
+
+    base::Duration delay(base::Instant now) const { return now - copied_as_of.value_or(read_at); }
   };
   struct History {
     std::map<client::TopicPartition, OffsetHistory> offsets;
@@ -126,6 +128,8 @@ class GroupSync {
   io::Task<void> await_results(Pass& pass, meta::ImagePtr image, std::vector<Group>& groups);
   void hold_commits(Pass& pass, const meta::Image& image, const OffsetAnswers& starts,
                     Group& group);
+  void keep_held_offset(const meta::Image& image, const client::TopicPartition& partition,
+                        bool is_delayed, OffsetHistory& known, Group& group);
   void report_hold(Pass& pass, const meta::Topic& topic, const Waiting& waiting,
                    Group& group) const;
   base::Duration renewal_interval() const;
