@@ -87,6 +87,8 @@ OffsetHistory::Step OffsetHistory::decide(const Sighting& sighting) {
   // here. To raise it would skip the rest of a replay.
   const bool may_be_reset = is_first && sighting.is_promoted && sighting.has_had_members;
   if (here.offset >= wanted.offset || may_be_reset) reached_ = wanted.offset;
+  // The link's own offset may go back further than the source's, until a replay's results are here.
+  if (is_own_ && here.offset > wanted.offset) reached_ = -1;
   // Another coordinator of the link may have committed it after this one has read the source.
   if (is_new && is_own_ && wanted.offset < here.offset) return Step::kWait;
   if (here != wanted && (is_own_ || MUTANT("link-rewinds-groups"))) return Step::kCommit;

@@ -267,6 +267,7 @@ TEST(FollowedOffsets, LowersOnlyItsOwnOffsets) {
       {"a new coordinator", false, {{50, 50, kNothing}, {50, 9, kCommit}}},
       {"the same after members", true, {{50, 50, kNothing}, {50, 9, kLeave}}},
       {"a reset here", true, {{50, 50, kNothing}, {9, 50, kLeave}, {9, 51, kCommit}}},
+      {"a start in a replay", true, {{-1, 50, kCommit}, {50, 9, kCommit}, {3, 9, kCommit}}},
       {"a lost commit", true, {{9, 50, kCommit}, {9, 50, kCommit}}},
       {"an expired offset", true, {{50, 50, kNothing}, {-1, 50, kCommit}}}};
   for (const auto& [name, has_had_members, story] : stories) {
