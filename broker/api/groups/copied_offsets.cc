@@ -63,7 +63,9 @@ bool store_repeat_notice(Node& node, const AskedOffsets& asked, const meta::Topi
   const meta::Image& image = *asked.image;
   if (image.level() < base::kLossLevel && has_members)
     node.loss_reports->record(loss_by_unstored_notice(topic, asked.request.group_id));
-  return node.loss_reports->record(repeat_notice(topic, node.clock.wall_ms())) ||
+  const RepeatingReader reader{asked.request.group_id, has_members, asked.client_id};
+  const std::vector<meta::Loss> earlier = node.loss_reports->of(topic.id, -1);
+  return node.loss_reports->record(repeat_notice(topic, reader, earlier, node.clock.wall_ms())) ||
          image.losses().size() >= meta::kLossesMax;
 }
 
@@ -89,6 +91,7 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
                          const PromotionOffsets& limits, group::FetchedOffsets& fetched) {
   if (fetched.error != ErrorCode::kNone) return;
   const meta::ImagePtr image = node.image();
+  std::set<base::Uuid> with_notice;
   for (group::FetchedOffset& each : fetched.partitions) {
     const client::TopicPartition partition{each.at.topic, each.at.partition};
     if (!each.is_followed || !looked_up.contains(partition)) continue;
@@ -108,9 +111,12 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
       each.offset = 0;
     const bool is_set_back = is_rewound(each) || is_provisional(each) ||
                              each.leader_epoch == kHeldOffsetEpoch || each.offset > limited;
-    if (is_set_back && asked.request.topics &&
-        !store_repeat_notice(node, asked, topic, fetched.has_members))
+    if (!is_set_back || !asked.request.topics || with_notice.contains(topic.id)) continue;
+    if (store_repeat_notice(node, asked, topic, fetched.has_members)) {
+      with_notice.insert(topic.id);
+    } else {
       refuse_for_now(asked, each, fetched);
+    }
   }
 }
 

@@ -26,6 +26,7 @@ struct AskedOffsets {
   // A link reads the offsets as they are stored, with their marks, in order to replace them.
   bool wants_followed = false;
   bool is_link = false;  // The client is another cluster's link.
+  std::string client_id;
 
   bool by_id() const { return version >= kTopicIdSince; }
   const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {

@@ -8,6 +8,7 @@
 #include "broker/api/groups/copied_offsets.h"
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
+#include "broker/link/core/repeated_records.h"
 #include "broker/link/links.h"
 #include "broker/link/promotion_lookup.h"
 #include "broker/replication/epoch_check.h"
@@ -257,7 +258,8 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
                 .image = image,
                 .require_stable = request.require_stable,
                 .wants_followed = request.moldau_wants_followed,
-                .is_link = context.use.software_name == "moldau-link"};
+                .is_link = context.use.software_name == "moldau-link",
+                .client_id = std::string(context.client_id.substr(0, kNoticeClientIdBytesMax))};
     ++all->missing;
     const auto partition = context.node.groups->partition_of(groups[i].group_id);
     AskedTogether& together = by_partition[partition ? partition->index() : -1];

@@ -91,7 +91,7 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
       listener_(context.listener),
       may_(context.may),
       is_impostor_(follower_ && !may_.act_as_broker(follower_->id.value())),
-      is_own_client_(is_own_client(context)),
+      application_client_id_(application_client_id(context)),
       quota_(follower_ || context.node.restoring ? Quota()
                                                  : context.caller.quota(auth::QuotaKind::kFetch)) {
   if (follower_ && !is_impostor_) context.use.replica = true;

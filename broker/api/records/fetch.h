@@ -66,7 +66,7 @@ class FetchOperation final : public PartitionListener,
   bool is_overtaken() const;
   // Reads all partitions anew within the limits.
   void read();
-  static bool is_own_client(const Context& context);
+  static std::optional<std::string> application_client_id(const Context& context);
   void move_to_log_start(const Item& item, wire::FetchResponse::PartitionData& out);
   void note_missing_remote();
   bool enough() const;
@@ -103,7 +103,7 @@ class FetchOperation final : public PartitionListener,
   std::string listener_;
   const Permit may_;
   const bool is_impostor_;  // it says that it follows, and is no broker
-  const bool is_own_client_;
+  const std::optional<std::string> application_client_id_;
   const Quota quota_;
   bool answered_ = false;
   bool parked_ = false;

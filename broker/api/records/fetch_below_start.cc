@@ -9,11 +9,14 @@
 
 namespace broker::api {
 
-// Links, the command line and the gateway handle the error without skipping, and report it.
-bool FetchOperation::is_own_client(const Context& context) {
+// Returns nothing for brokers, links, the command line and the gateway, which handle the error
+// without skipping.
+std::optional<std::string> FetchOperation::application_client_id(const Context& context) {
   const std::string& software = context.use.software_name;
-  return software.starts_with("moldau") ||
-         (software == "unknown" && context.client_id.starts_with("broker-"));
+  if (software.starts_with("moldau") ||
+      (software == "unknown" && context.client_id.starts_with("broker-")))
+    return std::nullopt;
+  return std::string(context.client_id.substr(0, kNoticeClientIdBytesMax));
 }
 
 // The consumer gets an empty batch that ends at the start, as after a compaction. The first real
@@ -25,14 +28,15 @@ void FetchOperation::move_to_log_start(const Item& item, wire::FetchResponse::Pa
   const base::Offset from(item.target->fetch_offset);
   const base::Offset start = item.answer.log_start;
   const meta::Topic* topic = image->topic(id);
-  if (is_own_client_ || from >= start || topic == nullptr || !topic->mirror) return;
+  if (!application_client_id_ || from >= start || topic == nullptr || !topic->mirror) return;
   LossReports& reports = *node_.loss_reports;
   const std::vector<meta::Loss> topic_losses = reports.of(id, -1);
   std::vector<meta::Loss> partition_losses = reports.of(id, index);
   for (const meta::Loss& each : reports.unrecorded()) {
     if (each.topic_id == id && each.partition == index) partition_losses.push_back(each);
   }
-  const PassedFetch passed{*topic, index, from, start, topic_losses, partition_losses};
+  const PassedFetch passed{
+      *topic, index, from, start, topic_losses, partition_losses, *application_client_id_};
   if (!passed.continues_at_log_start(node_.clock.wall_ms())) return;
   if (passed.needs_loss()) reports.record(passed.loss());
   out.error_code = wire::ErrorCode::kNone;

@@ -5,6 +5,7 @@
 #include <cstddef>
 
 #include "common/base/mutant.h"
+#include "common/meta/reportable_text.h"
 
 namespace broker {
 namespace {
@@ -30,20 +31,41 @@ bool is_unacknowledged_repeat(const meta::Loss& loss) {
   return loss.kind == meta::LossKind::kRepeated && !loss.is_acknowledged;
 }
 
+// A notice's message is stored, and its last sentence tells to whom it applies.
+constexpr std::string_view kForAllConsumers = " This applies to all consumers of the topic.";
+
+std::string for_client(std::string_view id) {
+  return " This applies to the client ID \"" + meta::reportable_text(id) + "\".";
+}
+
 }  // namespace
 
-meta::Loss repeat_notice(const meta::Topic& topic, base::WallMs now) {
-  return {.kind = meta::LossKind::kRepeated,
-          .topic = topic.name,
-          .topic_id = topic.id,
-          .message =
-              "A group may repeat records, because a link has given it an earlier offset "
-              "than it had at the source. Nothing is lost. Until the end of " +
-              iso_date_of(last_day_of_notice(now)) +
-              " (UTC), a consumer that retention passes goes on at the first record that is "
-              "left, whatever its auto.offset.reset is.",
-          .time_ms = now,
-          .is_acknowledged = true};
+meta::Loss repeat_notice(const meta::Topic& topic, const RepeatingReader& reader,
+                         std::span<const meta::Loss> topic_losses, base::WallMs now) {
+  constexpr std::ptrdiff_t kNoticesPerDayMax = 16;
+  constexpr std::size_t kGroupBytesMax = 200;
+  const std::string rule =
+      " may repeat records, because a link has given it an earlier offset than it had at the "
+      "source. "
+      "Nothing is lost. Until the end of " +
+      iso_date_of(last_day_of_notice(now)) +
+      " (UTC), a consumer that retention passes goes on at the first record that is left.";
+  const std::string rule_for_all = rule + std::string(kForAllConsumers);
+  meta::Loss notice{.kind = meta::LossKind::kRepeated,
+                    .topic = topic.name,
+                    .topic_id = topic.id,
+                    .message = "A group" + rule + for_client(reader.client_id),
+                    .time_ms = now,
+                    .is_acknowledged = true};
+  if (reader.has_members)
+    notice.message =
+        "The group " + meta::reportable_text(reader.group, kGroupBytesMax) + rule_for_all;
+  // One notice stands for all further readers, so that they cannot fill the metadata.
+  const auto is_of_today = [&](const meta::Loss& each) { return each.message.contains(rule); };
+  if (std::ranges::count(topic_losses, notice.message, &meta::Loss::message) == 0 &&
+      std::ranges::count_if(topic_losses, is_of_today) >= kNoticesPerDayMax)
+    notice.message = "A group" + rule_for_all;
+  return notice;
 }
 
 meta::Loss loss_by_unstored_notice(const meta::Topic& topic, const std::string& group) {
@@ -67,9 +89,11 @@ bool PassedFetch::continues_at_log_start(base::WallMs now) const {
   if (from.value() != 0 && from.value() < first_copied_offset(topic, partition)) return false;
   if (MUTANT("link-resets-repeating-consumers")) return false;
   return std::ranges::any_of(partition_losses, is_unacknowledged_repeat) ||
-         std::ranges::any_of(topic_losses, [now](const meta::Loss& each) {
+         std::ranges::any_of(topic_losses, [&](const meta::Loss& each) {
            return each.kind == meta::LossKind::kRepeated &&
-                  utc_day_of(now) <= last_day_of_notice(each.time_ms);
+                  utc_day_of(now) <= last_day_of_notice(each.time_ms) &&
+                  (each.message.ends_with(kForAllConsumers) ||
+                   each.message.ends_with(for_client(client_id)));
          });
 }
 

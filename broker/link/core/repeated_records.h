@@ -4,20 +4,34 @@
 // auto.offset.reset=latest, it would then skip all that its group has never read. So the group's
 // coordinator first stores a notice for the topic, which is an acknowledged loss. While that is in
 // effect, a Fetch below the log's start continues at the start. A Fetch does not name its group, so
-// this applies to all consumers of the topic.
+// this applies to all consumers of the topic, or to those with one client ID.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "common/meta/image.h"
 #include "common/meta/tier/loss.h"
 
 namespace broker {
 
-// All notices of one day are equal, and are in effect until the end of the next.
-meta::Loss repeat_notice(const meta::Topic& topic, base::WallMs now);
+// Client IDs are cut to this size before they are passed here.
+inline constexpr std::size_t kNoticeClientIdBytesMax = 128;
+
+// Somebody has asked for a group's offset that a link has set back.
+struct RepeatingReader {
+  std::string_view group;
+  // Without members, the client is a consumer that assigns partitions to itself, or only a monitor.
+  // The notice then leaves the other clients alone.
+  bool has_members = false;
+  std::string_view client_id;
+};
+// A reader's notices of one day are equal, and are in effect until the end of the next.
+meta::Loss repeat_notice(const meta::Topic& topic, const RepeatingReader& reader,
+                         std::span<const meta::Loss> topic_losses, base::WallMs now);
 // Below base::kLossLevel, the other brokers learn nothing of a notice. This loss says so.
 meta::Loss loss_by_unstored_notice(const meta::Topic& topic, const std::string& group);
 
@@ -29,6 +43,7 @@ struct PassedFetch {
   base::Offset log_start;
   std::span<const meta::Loss> topic_losses;
   std::span<const meta::Loss> partition_losses;
+  std::string_view client_id;
 
   bool continues_at_log_start(base::WallMs now) const;
   // The consumer does not notice the deleted records, so they are reported instead.

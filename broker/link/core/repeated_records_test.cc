@@ -16,9 +16,11 @@ class LinkRepeatedRecords : public testing::Test, protected TestLinkImage {
   LinkRepeatedRecords() {
     add_topic("t", meta::Mirror{.link = "old", .first_offsets = {20}, .created_ms = 1});
   }
-  meta::Loss notice(base::WallMs now) const { return repeat_notice(*image->topic("t"), now); }
+  meta::Loss notice(base::WallMs now, RepeatingReader reader = {"g", true}) const {
+    return repeat_notice(*image->topic("t"), reader, notices, now);
+  }
   PassedFetch fetch(std::int64_t from, std::int64_t start = 50) const {
-    return {*image->topic("t"), 0, base::Offset(from), base::Offset(start), notices, losses};
+    return {*image->topic("t"), 0, base::Offset(from), base::Offset(start), notices, losses, "app"};
   }
 
   std::vector<meta::Loss> notices;
@@ -35,6 +37,19 @@ TEST_F(LinkRepeatedRecords, ANoticeEndsWithTheNextDay) {
   EXPECT_FALSE(fetch(30).continues_at_log_start(2 * kDay));
   EXPECT_TRUE(notices[0].covers(notice(kDay - 1)));
   EXPECT_FALSE(notices[0].covers(notice(kDay)));
+}
+
+// Goal: a monitor changes nothing for other clients, and many of them add no further notices.
+TEST_F(LinkRepeatedRecords, ANoticeWithoutMembersIsForOneClient) {
+  notices = {notice(0, {.client_id = "app"})};
+  EXPECT_TRUE(fetch(30).continues_at_log_start(0));
+  notices.clear();
+  for (int i = 0; i < 16; ++i) notices.push_back(notice(0, {.client_id = std::to_string(i)}));
+  EXPECT_FALSE(fetch(30).continues_at_log_start(0));
+  EXPECT_EQ(notice(0, {.client_id = "3"}), notices[3]);
+  notices.push_back(notice(0, {.client_id = "app"}));
+  EXPECT_EQ(notice(0), notices.back());
+  EXPECT_TRUE(fetch(30).continues_at_log_start(0));
 }
 
 // Goal: a consumer that was passed is reported once, and goes on until that is acknowledged.
