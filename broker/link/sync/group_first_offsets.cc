@@ -25,7 +25,9 @@ void GroupSync::Group::mark_provisional(const meta::Image& image, FollowedOffset
   if (status.is_share || metadata.starts_with(kProvisionalOffsetMetadata) ||
       metadata == kRewoundOffsetMetadata || (image.level() < base::kLossLevel && !metadata.empty()))
     return;
-  if (metadata.size() > kHeldMetadataBytesMax) metadata.clear();
+  constexpr std::size_t kDefaultMetadataBytesMax = 4096;
+  if (metadata.size() + kProvisionalOffsetMetadata.size() > kDefaultMetadataBytesMax)
+    metadata.clear();
   metadata.insert(0, kProvisionalOffsetMetadata);
 }
 

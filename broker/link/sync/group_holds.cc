@@ -14,6 +14,8 @@
 namespace broker {
 namespace {
 
+// An offset waits without longer metadata. The group's latest offset always gets all of it.
+constexpr std::size_t kWaitingMetadataBytesMax = 256;
 // A busy group's offsets are always held for a pass or two. After this long, they are provisional.
 constexpr std::chrono::seconds kRoutineHoldMax{5};
 
@@ -151,7 +153,7 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
     OffsetHistory forgotten;
     OffsetHistory& known = remember(history, partition, forgotten);
     if (begins && &known != &forgotten) {
-      if (each.offset.metadata.size() > kHeldMetadataBytesMax) each.offset.metadata.clear();
+      if (each.offset.metadata.size() > kWaitingMetadataBytesMax) each.offset.metadata.clear();
       history.waiting->offsets[partition] = each.offset;
     }
     if (allowed.leader_epoch < 0 && !group.status.is_share)

@@ -14,9 +14,6 @@
 
 namespace broker {
 
-// An offset that is held back loses longer metadata. The group's latest one always gets all of it.
-inline constexpr std::size_t kHeldMetadataBytesMax = 256;
-
 // Returns null unless the link follows offsets in the partition. It does so if that holds records
 // of the source or is about to, but not after a failover.
 const meta::Topic* followed_topic(const meta::Link& link, const meta::Image& image,
