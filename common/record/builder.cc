@@ -146,6 +146,26 @@ base::Bytes with_records(const BatchView& batch, base::BytesView records, Codec 
   return result;
 }
 
+std::expected<base::Bytes, DecompressError> without_records_below(const BatchView& batch,
+                                                                  base::Offset start,
+                                                                  std::size_t limit) {
+  const std::optional<Codec> codec = batch.codec();
+  if (!codec || !batch.crc_ok()) return std::unexpected(DecompressError::kCorrupt);
+  const auto records = decompress(*codec, batch.records(), limit);
+  if (!records) return std::unexpected(records.error());
+  base::BytesView kept = *records;
+  std::int32_t count = batch.count();
+  RecordReader reader(kept, count);
+  for (RecordView each; reader.next(each) && batch.base_offset() + each.offset_delta < start;
+       --count)
+    kept = kept.subspan(each.bytes.size());
+  if (!reader.error().empty()) return std::unexpected(DecompressError::kCorrupt);
+  base::Bytes result = with_records(batch, kept, count > 0 ? *codec : Codec::kNone);
+  base::store_be(result.data() + Layout::kCount, count);
+  seal(result);
+  return result;
+}
+
 base::Bytes renumbered(const BatchView& batch, base::BytesView records, Codec codec, Level level) {
   BatchBuilder builder({.base_offset = batch.base_offset(),
                         .leader_epoch = batch.leader_epoch(),

@@ -77,4 +77,9 @@ base::Bytes with_records(const BatchView& batch, base::BytesView records, Codec 
 base::Bytes renumbered(const BatchView& batch, base::BytesView records, Codec codec,
                        Level level = std::nullopt);
 
+// Returns the batch without its records below `start`, as compaction would leave it.
+std::expected<base::Bytes, DecompressError> without_records_below(const BatchView& batch,
+                                                                  base::Offset start,
+                                                                  std::size_t limit);
+
 }  // namespace record

@@ -132,5 +132,23 @@ TEST(BatchBuilder, EmptyBatchSpansOffsets) {
   EXPECT_TRUE(test::view(bytes).crc_ok());
 }
 
+// Goal: only the records go, and a damaged batch gets no valid checksum.
+TEST(WithoutRecordsBelow, LeavesWhatCompactionWould) {
+  for (const Codec codec : {Codec::kNone, Codec::kGzip}) {
+    const auto build_from = [codec](std::int32_t first) {
+      BatchBuilder builder({.base_offset = base::Offset(10), .codec = codec});
+      for (std::int32_t delta = first; delta < 4; ++delta)
+        builder.add_at(delta, 7, std::nullopt, base::as_bytes("value"));
+      return builder.build();
+    };
+    base::Bytes whole = build_from(0);
+    const BatchView batch = BatchView::parse(whole).value();
+    EXPECT_EQ(without_records_below(batch, base::Offset(12), 1000), build_from(2));
+    EXPECT_EQ(without_records_below(batch, base::Offset(14), 1000).value().size(), kHeaderSize);
+    whole.back() ^= std::byte{1};
+    EXPECT_FALSE(without_records_below(batch, base::Offset(12), 1000));
+  }
+}
+
 }  // namespace
 }  // namespace record

@@ -236,12 +236,9 @@ void FetchOperation::read() {
     if (follower_) request.follower->throttled_bytes_max = may_send - throttled_bytes_;
     auto outcome = reader_.read(*item.partition, request, item.answer);
     if (item.answer.error == ErrorCode::kOffsetOutOfRange && !follower_ &&
-        is_in_leading_gap(
-            meta::losses_of(*node_.image(), item.partition->topic_id(), item.target->key.partition),
-            request.from, item.answer.log_start)) [[unlikely]] {
+        continues_at_log_start(item)) [[unlikely]] {
       request.from = std::exchange(item.answer, {}).log_start;
       request.last_fetched_epoch.reset();
-      item.target->fetch_offset = request.from.value();
       outcome = reader_.read(*item.partition, request, item.answer);
     }
     if (outcome != tier::TieredReader::Outcome::kAnswered) note_missing_remote();
@@ -313,8 +310,9 @@ void FetchOperation::park() {
       continue;
     }
     // Behind what was just read; without data, behind the position itself.
-    base::Offset from =
-        item.answer.slice ? item.answer.slice->end_bound : base::Offset(item.target->fetch_offset);
+    base::Offset from = item.answer.slice ? item.answer.slice->end_bound
+                                          : std::max(base::Offset(item.target->fetch_offset),
+                                                     item.answer.log_start);
     // New records are of no use to a remote read, but the end of the leadership concerns it.
     if (item.answer.remote) from = base::Offset(INT64_MAX);
     if (follower_

@@ -67,7 +67,8 @@ class FetchOperation final : public PartitionListener,
   // Reads all partitions anew within the limits.
   void read();
   static std::optional<std::string> application_client_id(const Context& context);
-  void move_to_log_start(const Item& item, wire::FetchResponse::PartitionData& out);
+  bool continues_at_log_start(const Item& item);
+  static std::optional<base::Bytes> hide_deleted_records(io::FileSlice& slice, base::Offset start);
   void note_missing_remote();
   bool enough() const;
   base::Instant wait_end() const;
@@ -112,7 +113,7 @@ class FetchOperation final : public PartitionListener,
   std::int64_t bytes_ = 0;
   std::int64_t throttled_bytes_ = 0;  // of bytes_, what counts against the leader's throttle
   std::vector<Item> items_;
-  std::vector<base::Bytes> empty_batches_;  // The response has views of them.
+  std::vector<base::Bytes> rewritten_batches_;  // The response has views of them.
   base::Timer timer_;
   tier::TieredReader reader_{node_.remote_reader, reactor_.executor, [this] { run_if_parked(); }};
   std::optional<base::Instant> remote_deadline_;  // It is set once records have been missing.

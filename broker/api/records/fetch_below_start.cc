@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "broker/api/records/fetch.h"
+#include "broker/api/records/fetch_position.h"
 #include "broker/link/core/repeated_records.h"
 #include "broker/membership/loss_reports.h"
 #include "common/record/builder.h"
@@ -19,16 +20,15 @@ std::optional<std::string> FetchOperation::application_client_id(const Context& 
   return std::string(context.client_id.substr(0, kNoticeClientIdBytesMax));
 }
 
-// The consumer gets an empty batch that ends at the start, as after a compaction. The first real
-// batch may begin with deleted records, which a consumer hides only if they are below its position.
-void FetchOperation::move_to_log_start(const Item& item, wire::FetchResponse::PartitionData& out) {
+bool FetchOperation::continues_at_log_start(const Item& item) {
   const meta::ImagePtr image = node_.image();
   const base::Uuid id = item.partition->topic_id();
   const std::int32_t index = item.target->key.partition;
   const base::Offset from(item.target->fetch_offset);
   const base::Offset start = item.answer.log_start;
+  if (is_in_leading_gap(meta::losses_of(*image, id, index), from, start)) return true;
   const meta::Topic* topic = image->topic(id);
-  if (!application_client_id_ || from >= start || topic == nullptr || !topic->mirror) return;
+  if (!application_client_id_ || from >= start || topic == nullptr || !topic->mirror) return false;
   LossReports& reports = *node_.loss_reports;
   const std::vector<meta::Loss> topic_losses = reports.of(id, -1);
   std::vector<meta::Loss> partition_losses = reports.of(id, index);
@@ -37,11 +37,35 @@ void FetchOperation::move_to_log_start(const Item& item, wire::FetchResponse::Pa
   }
   const PassedFetch passed{
       *topic, index, from, start, topic_losses, partition_losses, *application_client_id_};
-  if (!passed.continues_at_log_start(node_.clock.wall_ms())) return;
+  if (!passed.continues_at_log_start(node_.clock.wall_ms())) return false;
   if (passed.needs_loss()) reports.record(passed.loss());
-  out.error_code = wire::ErrorCode::kNone;
-  out.records = wire::Records::of(empty_batches_.emplace_back(
-      record::build_empty_batch({.base_offset = start - 1}, 0, record::kNoTimestamp)));
+  return true;
+}
+
+// The first batch may begin with deleted records, which a consumer hides only if they are below its
+// position. Returns a batch to send instead of the slice, if one is needed. That is empty only as a
+// last resort, because KafkaJS and kafka-go advance only at a record.
+std::optional<base::Bytes> FetchOperation::hide_deleted_records(io::FileSlice& slice,
+                                                                base::Offset start) {
+  constexpr std::size_t kRewrittenBytesMax = 64 << 20;
+  base::Bytes empty =
+      record::build_empty_batch({.base_offset = start - 1}, 0, record::kNoTimestamp);
+  base::Bytes bytes(record::kLogOverhead);
+  if (slice.file->read_at(bytes, slice.position) != bytes.size()) return empty;
+  if (base::load_be<std::int64_t>(bytes.data()) >= start.value()) return std::nullopt;
+  const std::size_t size =
+      bytes.size() + base::load_be<std::uint32_t>(bytes.data() + record::Layout::kLength);
+  if (size > slice.length) return base::Bytes();  // A later response has room for all of it.
+  bytes.resize(size);
+  if (slice.file->read_at(bytes, slice.position) != size) return empty;
+  const auto batch = record::BatchView::parse(bytes);
+  if (!batch) return empty;
+  base::Bytes rest =
+      record::without_records_below(*batch, start, kRewrittenBytesMax).value_or(empty);
+  if (rest == empty || rest.size() > record::kHeaderSize || size == slice.length) return rest;
+  slice.position += size;
+  slice.length -= size;
+  return std::nullopt;
 }
 
 }  // namespace broker::api

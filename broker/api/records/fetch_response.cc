@@ -102,7 +102,12 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
                                            .first_offset = aborted.first_offset.value()});
     }
   }
-  if (answer.slice) {
+  std::optional<base::Bytes> rewritten;
+  if (answer.slice && item.target->fetch_offset < answer.log_start.value()) [[unlikely]]
+    rewritten = hide_deleted_records(answer.slice->bytes, answer.log_start);
+  if (rewritten) {
+    out.records = wire::Records::of(rewritten_batches_.emplace_back(std::move(*rewritten)));
+  } else if (answer.slice) {
     out.records = wire::Records::external(answer.slice->bytes.length,
                                           static_cast<std::uint32_t>(slices.size()));
     slices.push_back(answer.slice->bytes);
@@ -111,7 +116,6 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
   } else {
     out.records = wire::Records::of({});
   }
-  if (answer.error == ErrorCode::kOffsetOutOfRange && !follower_) move_to_log_start(item, out);
   // After an error, the next response includes the partition even if nothing has changed.
   item.target->told = answer.error == ErrorCode::kNone;
   item.target->told_high_watermark = answer.high_watermark.value();
