@@ -76,7 +76,7 @@ std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffs
     return offset.metadata;
   const std::string own =
       is_rewound(offset) ? "" : offset.metadata.substr(kProvisionalOffsetMetadata.size());
-  return asked.is_link && own.empty() ? std::string(kProvisionalOffsetMetadata) : own;
+  return asked.is_link ? std::string(kProvisionalOffsetMetadata) + own : own;
 }
 
 bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {

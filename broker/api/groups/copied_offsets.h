@@ -25,7 +25,7 @@ struct AskedOffsets {
   bool require_stable = false;
   // A link reads the offsets as they are stored, with their marks, in order to replace them.
   bool wants_followed = false;
-  bool is_link = false;  // The client is another cluster's link.
+  bool is_link = false;  // The client is another cluster's link, and knows the marks.
   std::string client_id;
 
   bool by_id() const { return version >= kTopicIdSince; }

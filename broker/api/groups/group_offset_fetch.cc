@@ -1,6 +1,7 @@
 // OffsetFetch 1-10. Up to version 7 one group; later several, and from 10 topics by id. Null topics
 // mean all that have an offset.
 #include <algorithm>
+#include <charconv>
 #include <map>
 #include <set>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "broker/link/links.h"
 #include "broker/link/promotion_lookup.h"
 #include "broker/replication/epoch_check.h"
+#include "common/base/level.h"
 #include "common/wire/msg/offset_fetch_request.h"
 #include "common/wire/msg/offset_fetch_response.h"
 
@@ -27,6 +29,14 @@ using ResponsePartition = wire::OffsetFetchResponse::OffsetFetchResponsePartitio
 
 constexpr std::int16_t kTopLevelErrorSince = 2;
 constexpr std::int16_t kBatchSince = 8;
+
+// A link's software version is the highest feature version that its broker supports.
+bool is_link_with_marks(const ConnectionUse& use) {
+  const std::string& version = use.software_version;
+  int level = 0;
+  std::from_chars(version.data(), version.data() + version.size(), level);
+  return use.software_name == "moldau-link" && level >= base::kLossLevel;
+}
 
 ResponsePartition nothing(std::int32_t partition, ErrorCode error) {
   return {.partition_index = partition,
@@ -258,7 +268,7 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
                 .image = image,
                 .require_stable = request.require_stable,
                 .wants_followed = request.moldau_wants_followed,
-                .is_link = context.use.software_name == "moldau-link",
+                .is_link = is_link_with_marks(context.use),
                 .client_id = std::string(context.client_id.substr(0, kNoticeClientIdBytesMax))};
     ++all->missing;
     const auto partition = context.node.groups->partition_of(groups[i].group_id);

@@ -105,6 +105,9 @@ bool has_expected_offsets(const CommitOffsets& request, const GroupOffsets& offs
   return present == request.member_id;
 }
 
+// A link may put a mark before metadata that has the largest size.
+constexpr std::size_t kLinkMarkBytesMax = 32;
+
 // Since version 9 a commit to a group that does not exist is told so.
 constexpr std::int16_t kGroupIdNotFoundSince = 9;
 
@@ -151,8 +154,10 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
 
   OffsetsCommitted response;
   for (const auto& partition : request.partitions) {
-    const bool is_too_large = utf16_length(partition.metadata) >
-                              static_cast<std::size_t>(config_.offset_metadata_bytes_max);
+    const std::size_t mark_size = partition.is_followed ? kLinkMarkBytesMax : 0;
+    const bool is_too_large =
+        utf16_length(partition.metadata) >
+        static_cast<std::size_t>(config_.offset_metadata_bytes_max) + mark_size;
     response.partitions.push_back(
         {.at = partition.at,
          .error = is_too_large ? ErrorCode::kOffsetMetadataTooLarge : ErrorCode::kNone});

@@ -18,17 +18,12 @@ bool has_real_offset(const GroupOffsets& here, const client::TopicPartition& par
 
 }  // namespace
 
-// A share group goes on at the first record that is left anyway. Brokers of earlier releases show
-// the mark to clients, where it must not spoil an application's own metadata.
-void GroupSync::Group::mark_provisional(const meta::Image& image, FollowedOffset& offset) const {
+// A share group goes on at the first record that is left anyway.
+void GroupSync::Group::mark_provisional(FollowedOffset& offset) const {
   std::string& metadata = offset.metadata;
-  if (status.is_share || metadata.starts_with(kProvisionalOffsetMetadata) ||
-      metadata == kRewoundOffsetMetadata || (image.level() < base::kLossLevel && !metadata.empty()))
-    return;
-  constexpr std::size_t kDefaultMetadataBytesMax = 4096;
-  if (metadata.size() + kProvisionalOffsetMetadata.size() > kDefaultMetadataBytesMax)
-    metadata.clear();
-  metadata.insert(0, kProvisionalOffsetMetadata);
+  if (!status.is_share && !metadata.starts_with(kProvisionalOffsetMetadata) &&
+      metadata != kRewoundOffsetMetadata)
+    metadata.insert(0, kProvisionalOffsetMetadata);
 }
 
 // A busy group may always be a little ahead of a mirror that has caught up.

@@ -136,7 +136,7 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
     const client::TopicPartition& partition = each.partition;
     FollowedOffset allowed{.offset = each.needs_results() ? starts.at(partition).value_or(-1)
                                                           : INT64_MAX};
-    group.mark_provisional(image, allowed);
+    group.mark_provisional(allowed);
     if (const auto at = passed.offsets.find(partition);
         at != passed.offsets.end() && at->second.offset >= allowed.offset) {
       allowed = at->second;
@@ -158,7 +158,7 @@ void GroupSync::hold_commits(Pass& pass, const meta::Image& image, const OffsetA
     }
     if (allowed.leader_epoch < 0 && !group.status.is_share)
       allowed.leader_epoch = held_epoch(image);
-    if (is_delayed) group.mark_provisional(image, allowed);
+    if (is_delayed) group.mark_provisional(allowed);
     known.on_commit(allowed);
     if (allowed.offset > each.expected || (each.is_replay && allowed.offset >= 0)) {
       group.commits.push_back({partition, std::move(allowed), each.expected});
@@ -178,7 +178,7 @@ void GroupSync::keep_held_offset(const meta::Image& image, const client::TopicPa
   const bool is_lasting = barrier_.hold().cause == OffsetHold::Cause::kNoLongerCopied ||
                           !image.topic(partition.first)->is_mirror();
   if (known.is_own() && is_lasting) kept.leader_epoch = held_epoch(image);
-  if (known.is_own() && (is_lasting || is_delayed)) group.mark_provisional(image, kept);
+  if (known.is_own() && (is_lasting || is_delayed)) group.mark_provisional(kept);
   if (kept != here || known.take_renewal(host_.local().now(), renewal_interval()))
     group.commits.push_back({partition, std::move(kept), here.offset, known.is_own()});
 }

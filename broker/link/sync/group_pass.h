@@ -85,7 +85,7 @@ struct GroupSync::Group {
   void find_replays(std::optional<Waiting>& waiting);
   // Returns whether the step has left it without an offset that it should have.
   bool lacks_first_offset() const;
-  void mark_provisional(const meta::Image& image, FollowedOffset& offset) const;
+  void mark_provisional(FollowedOffset& offset) const;
   // Returns whether an offset at the mirror's end, below the source's, would be provisional.
   bool awaits_first_copy(const meta::Link& link, const meta::Image& image,
                          const client::TopicPartition& partition) const;

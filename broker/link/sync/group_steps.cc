@@ -231,7 +231,7 @@ void GroupSync::decide(Pass& pass, const meta::Image& image, const Limits& limit
                           !limit->second.is_final &&
                           !is_beyond_source(limits.source_ends, partition, source.offset);
     if (is_short && group.awaits_first_copy(pass.link, image, partition))
-      group.mark_provisional(image, wanted);
+      group.mark_provisional(wanted);
     sighting.here = has_offset ? &here : nullptr;
     sighting.wanted = &wanted;
     sighting.is_promoted = !image.topic(topic)->is_mirror();
