@@ -142,7 +142,14 @@ void put_all(const Asked& asked, const group::FetchedOffsets& fetched, ResponseG
 
 void put_error(const Asked& asked, ErrorCode error, ResponseGroup& to) {
   to.error_code = error;
-  if (asked.version >= kTopLevelErrorSince || !asked.request.topics) return;
+  // aiokafka ignores the group's error, and takes an answer without partitions for missing offsets.
+  constexpr std::int16_t kAiokafkaVersionMax = 3;
+  const bool is_temporary = error == ErrorCode::kCoordinatorLoadInProgress ||
+                            error == ErrorCode::kNotCoordinator ||
+                            error == ErrorCode::kCoordinatorNotAvailable;
+  const bool repeats_error =
+      asked.version < kTopLevelErrorSince || (is_temporary && asked.version <= kAiokafkaVersionMax);
+  if (!repeats_error || !asked.request.topics) return;
   for (const auto& topic : *asked.request.topics) {
     auto& out = to.topics.emplace_back();
     out.name = topic.name;
