@@ -135,6 +135,8 @@ def pass_a_group_that_was_set_back(sites: Sites) -> None:
     slow.close()
     loss, = link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "repeated"])
     equal((loss["start_offset"], loss["end_offset"]), (3, 10), "the deleted offsets")
+    commit(b, "billing", "orders", [4])
+    equal(committed(b, "billing", "orders")[0][0], 10, "where a restarted consumer begins")
 
 
 def run_groups(suite: Suite, sites: Sites) -> None:

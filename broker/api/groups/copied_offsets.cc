@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/link/core/repeated_records.h"
+#include "broker/link/repeat_notices.h"
 #include "broker/membership/loss_reports.h"
 #include "common/base/level.h"
 
@@ -57,16 +57,48 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
            "produce the missing input again. If nobody uses the group, delete it."});
 }
 
-// Returns whether consumers may get an offset that the link has set back.
-bool store_repeat_notice(Node& node, const AskedOffsets& asked, const meta::Topic& topic,
-                         bool has_members) {
-  const meta::Image& image = *asked.image;
-  if (image.level() < base::kLossLevel && has_members)
-    node.loss_reports->record(loss_by_unstored_notice(topic, asked.request.group_id));
-  const RepeatingReader reader{asked.request.group_id, has_members, asked.client_id};
-  const std::vector<meta::Loss> earlier = node.loss_reports->of(topic.id, -1);
-  return node.loss_reports->record(repeat_notice(topic, reader, earlier, node.clock.wall_ms())) ||
-         image.losses().size() >= meta::kLossesMax;
+// A paused link cannot tell how far the group has come at the source.
+bool may_be_outdated(const meta::Image& image, const meta::Topic& topic,
+                     const group::FetchedOffsets& fetched) {
+  const meta::Link* link = topic.is_mirror() ? image.link(topic.mirror->link) : nullptr;
+  return link != nullptr && link->paused && fetched.has_members;
+}
+
+bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
+  return is_rewound(offset) || is_provisional(offset) ||
+         may_be_held(image, {offset.at.topic, offset.at.partition}, offset.leader_epoch);
+}
+
+// Returns null unless the group has an offset in the partition, and its topic is or was a mirror.
+const meta::Topic* mirrored_topic_of(const meta::Image& image, const group::FetchedOffset& offset) {
+  const meta::Topic* topic = offset.offset >= 0 ? image.topic(offset.at.topic) : nullptr;
+  return topic != nullptr && topic->mirror && image.partition(topic->name, offset.at.partition)
+             ? topic
+             : nullptr;
+}
+
+// Returns whether the link has set the offset back.
+bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& image,
+                    const FollowedBounds& bounds, group::FetchedOffset& each) {
+  const std::int64_t limited = each.offset = std::min(each.offset, bounds.promotion);
+  if ((!asked.require_stable && !asked.request.topics) || !rises_with_log_start(image, each))
+    return false;
+  const meta::Topic& topic = *image.topic(each.at.topic);
+  raise_to_log_start(node, asked, topic, bounds.log_start, each);
+  // An empty mirror may start below its first offset for a moment. See continues_at_log_start().
+  if (is_provisional(each) && topic.is_mirror() && image.level() >= base::kLossLevel &&
+      each.offset < first_copied_offset(topic, each.at.partition))
+    each.offset = 0;
+  return is_rewound(each) || is_provisional(each) || each.leader_epoch == kHeldOffsetEpoch ||
+         each.offset > limited;
+}
+
+RepeatNotices notices_of(Node& node, const AskedOffsets& asked,
+                         const group::FetchedOffsets& fetched) {
+  return {*node.loss_reports,
+          node.image(),
+          {asked.request.group_id, fetched.has_members, asked.client_id},
+          node.clock.wall_ms()};
 }
 
 }  // namespace
@@ -79,43 +111,51 @@ std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffs
   return asked.is_link ? std::string(kProvisionalOffsetMetadata) + own : own;
 }
 
-bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
-  const auto& [topic, index] = offset.at;
-  if (image.partition(topic, index) == nullptr || !image.topic(topic)->mirror) return false;
-  return is_rewound(offset) || is_provisional(offset) ||
-         may_be_held(image, {topic, index}, offset.leader_epoch);
+std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOffsets& asked,
+                                                       const group::FetchedOffsets& fetched) {
+  std::set<client::TopicPartition> needed;
+  if (asked.wants_followed || fetched.error != ErrorCode::kNone) return needed;
+  const meta::ImagePtr image = node.image();
+  RepeatNotices notices = notices_of(node, asked, fetched);
+  for (const group::FetchedOffset& each : fetched.partitions) {
+    const meta::Topic* topic = mirrored_topic_of(*image, each);
+    if (topic == nullptr) continue;
+    const client::TopicPartition at{each.at.topic, each.at.partition};
+    const bool is_limited = each.is_followed && (needs_promotion_offset(*image, at) ||
+                                                 rises_with_log_start(*image, each) ||
+                                                 may_be_outdated(*image, *topic, fetched));
+    if (is_limited || (asked.request.topics && notices.applies_to(*topic, at.second)))
+      needed.insert(at);
+  }
+  return needed;
 }
 
 void limit_to_promotions(Node& node, const AskedOffsets& asked,
                          const std::set<client::TopicPartition>& looked_up,
                          const PromotionOffsets& limits, group::FetchedOffsets& fetched) {
-  if (fetched.error != ErrorCode::kNone) return;
   const meta::ImagePtr image = node.image();
-  std::set<base::Uuid> with_notice;
+  RepeatNotices notices = notices_of(node, asked, fetched);
   for (group::FetchedOffset& each : fetched.partitions) {
-    const client::TopicPartition partition{each.at.topic, each.at.partition};
-    if (!each.is_followed || !looked_up.contains(partition)) continue;
-    const auto limit = limits.find(partition);
-    if (limit == limits.end()) {
-      refuse_for_now(asked, each, fetched);
+    const client::TopicPartition at{each.at.topic, each.at.partition};
+    if (!looked_up.contains(at)) continue;
+    const meta::Topic* topic = mirrored_topic_of(*image, each);
+    const auto limit = limits.find(at);
+    if (limit == limits.end() || topic == nullptr) {
+      if (each.is_followed) refuse_for_now(asked, each, fetched);
       continue;
     }
-    const std::int64_t limited = each.offset = std::min(each.offset, limit->second.promotion);
-    if ((!asked.require_stable && !asked.request.topics) || !rises_with_log_start(*image, each))
-      continue;
-    const meta::Topic& topic = *image->topic(each.at.topic);
-    raise_to_log_start(node, asked, topic, limit->second.log_start, each);
-    // An empty mirror may start below its first offset for a moment. See continues_at_log_start().
-    if (is_provisional(each) && topic.is_mirror() && image->level() >= base::kLossLevel &&
-        each.offset < first_copied_offset(topic, each.at.partition))
-      each.offset = 0;
-    const bool is_set_back = is_rewound(each) || is_provisional(each) ||
-                             each.leader_epoch == kHeldOffsetEpoch || each.offset > limited;
-    if (!is_set_back || !asked.request.topics || with_notice.contains(topic.id)) continue;
-    if (store_repeat_notice(node, asked, topic, fetched.has_members)) {
-      with_notice.insert(topic.id);
-    } else {
+    const bool is_set_back =
+        each.is_followed && (limit_followed(node, asked, *image, limit->second, each) ||
+                             may_be_outdated(*image, *topic, fetched));
+    if (!asked.request.topics || (!is_set_back && !notices.applies_to(*topic, at.second))) continue;
+    if (!notices.store(*topic, is_set_back)) {
       refuse_for_now(asked, each, fetched);
+    } else if (const std::int64_t start = limit->second.log_start;
+               !is_provisional(each) &&
+               notices.passes(*topic, at.second, base::Offset(each.offset), base::Offset(start))) {
+      // Sarama compares its offset with the log's start, and resets without a Fetch.
+      each.offset = start;
+      each.leader_epoch = -1;
     }
   }
 }

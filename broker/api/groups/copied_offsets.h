@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/api/groups/group_ask.h"
@@ -26,7 +27,7 @@ struct AskedOffsets {
   // A link reads the offsets as they are stored, with their marks, in order to replace them.
   bool wants_followed = false;
   bool is_link = false;  // The client is another cluster's link, and knows the marks.
-  std::string client_id;
+  std::string_view client_id;
 
   bool by_id() const { return version >= kTopicIdSince; }
   const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
@@ -41,7 +42,9 @@ struct AskedOffsets {
 
 // Consumers do not see the link's marks. Another cluster's link does, and passes them on.
 std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffset& offset);
-bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset);
+// Returns the partitions whose bounds limit_to_promotions() needs.
+std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOffsets& asked,
+                                                       const group::FetchedOffsets& fetched);
 void limit_to_promotions(Node& node, const AskedOffsets& asked,
                          const std::set<client::TopicPartition>& looked_up,
                          const PromotionOffsets& limits, group::FetchedOffsets& fetched);

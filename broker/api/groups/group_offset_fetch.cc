@@ -2,6 +2,7 @@
 // mean all that have an offset.
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <map>
 #include <set>
 #include <utility>
@@ -29,6 +30,11 @@ using ResponsePartition = wire::OffsetFetchResponse::OffsetFetchResponsePartitio
 
 constexpr std::int16_t kTopLevelErrorSince = 2;
 constexpr std::int16_t kBatchSince = 8;
+// Many clients that do not require stable offsets give up after a few errors. Their request waits
+// for a link instead, but only briefly, because their heartbeats wait behind it.
+constexpr std::chrono::seconds kFirstOffsetHold{3};
+constexpr std::chrono::seconds kOffsetFetchHoldMax{5};
+constexpr std::chrono::milliseconds kOffsetFetchRetryPause{100};
 
 // A link's software version is the highest feature version that its broker supports.
 bool is_link_with_marks(const ConnectionUse& use) {
@@ -172,7 +178,13 @@ void put(const Asked& asked, const GroupAnswer& answer, ResponseGroup& to) {
 
 struct Pending : std::enable_shared_from_this<Pending> {
   Pending(Context& context, Reply<wire::OffsetFetchResponse> to)
-      : node(context.node), reactor(context.reactor), reply(std::move(to)) {}
+      : node(context.node),
+        reactor(context.reactor),
+        caller(nameless_caller(context)),
+        reply(std::move(to)) {}
+
+  void ask_coordinators(std::map<std::size_t, Asked> groups);
+  base::Duration waited() const { return reactor.executor.now() - began; }
 
   void check_first_offsets(std::size_t place, Asked asked, GroupAnswer answer,
                            std::vector<FirstOffsetQuery> queries) {
@@ -180,6 +192,9 @@ struct Pending : std::enable_shared_from_this<Pending> {
     FirstOffsetQuery query = queries.back();
     auto next = [self = shared_from_this(), place, asked = std::move(asked),
                  answer = std::move(answer), rest = std::move(queries)](FirstOffset first) mutable {
+      if (first == FirstOffset::kExpected && !asked.require_stable && rest.back().unknown.empty() &&
+          self->waited() >= kFirstOffsetHold)
+        first = FirstOffset::kOverdue;
       apply_first_offset(asked, rest.back(), first, std::get<group::FetchedOffsets>(*answer));
       rest.pop_back();
       self->check_first_offsets(place, std::move(asked), std::move(answer), std::move(rest));
@@ -188,50 +203,70 @@ struct Pending : std::enable_shared_from_this<Pending> {
   }
 
   void on_answer(std::size_t place, Asked asked, GroupAnswer answer) {
-    const auto is_followed = [](const group::FetchedOffset& each) { return each.is_followed; };
-    if (answer && !asked.wants_followed &&
-        std::ranges::any_of(std::get<group::FetchedOffsets>(*answer).partitions, is_followed)) {
-      followed.try_emplace(place, std::move(asked), std::move(answer));
+    const auto needed =
+        answer ? partitions_to_look_up(node, asked, std::get<group::FetchedOffsets>(*answer))
+               : std::set<client::TopicPartition>();
+    if (needed.empty()) {
+      put_or_hold(place, std::move(asked), answer);
     } else {
-      put(asked, answer, response.groups[place]);
+      limited.try_emplace(place, Limited{std::move(asked), std::move(answer), needed});
     }
     one_done();
   }
 
+  // A coordinator that is loading gives no answer at all, so this error is the link's.
+  void put_or_hold(std::size_t place, Asked asked, const GroupAnswer& answer) {
+    if (answer && waited() < kOffsetFetchHoldMax &&
+        std::get<group::FetchedOffsets>(*answer).error == ErrorCode::kCoordinatorLoadInProgress) {
+      held.emplace(place, std::move(asked));
+    } else {
+      put(asked, answer, response.groups[place]);
+    }
+  }
+
   void one_done() {
     if (--missing > 0) return;
-    if (followed.empty()) return send();
-    const auto image = node.image();
+    if (limited.empty()) return finish();
     std::set<client::TopicPartition> needed;
-    for (const auto& [place, group] : followed) {
-      for (const auto& each : std::get<group::FetchedOffsets>(*group.second).partitions) {
-        const client::TopicPartition at{each.at.topic, each.at.partition};
-        if (each.is_followed &&
-            (needs_promotion_offset(*image, at) || rises_with_log_start(*image, each)))
-          needed.insert(at);
-      }
-    }
-    node.promotions->run(reactor, *image, needed,
-                         [self = shared_from_this(), needed](auto& limits) {
-                           for (auto& [place, group] : self->followed) {
-                             auto& [asked, answer] = group;
-                             limit_to_promotions(self->node, asked, needed, limits,
-                                                 std::get<group::FetchedOffsets>(*answer));
-                             put(asked, answer, self->response.groups[place]);
+    const auto image = node.image();
+    for (const auto& [place, group] : limited)
+      needed.insert(group.needed.begin(), group.needed.end());
+    std::erase_if(needed,
+                  [&](const auto& each) { return !image->partition(each.first, each.second); });
+    node.promotions->run(reactor, *image, std::move(needed),
+                         [self = shared_from_this()](auto& limits) {
+                           for (auto& [place, group] : std::exchange(self->limited, {})) {
+                             limit_to_promotions(self->node, group.asked, group.needed, limits,
+                                                 std::get<group::FetchedOffsets>(*group.answer));
+                             self->put_or_hold(place, std::move(group.asked), group.answer);
                            }
-                           self->send();
+                           self->finish();
                          });
   }
 
-  void send() { reply(reply.version() >= kBatchSince ? response : flattened(response)); }
+  void finish() {
+    if (held.empty()) return reply(reply.version() >= kBatchSince ? response : flattened(response));
+    reactor.after(kOffsetFetchRetryPause, [self = shared_from_this()] {
+      self->ask_coordinators(std::exchange(self->held, {}));
+    });
+  }
 
+  struct Limited {
+    Asked asked;
+    GroupAnswer answer;
+    std::set<client::TopicPartition> needed;
+  };
   Node& node;
   Reactor& reactor;
+  const GroupCaller caller;
+  std::string client_id;  // Each group's request has a view of it.
+  const base::Instant began = reactor.executor.now();
   Reply<wire::OffsetFetchResponse> reply;
   wire::OffsetFetchResponse response;
-  std::size_t missing = 1;
-  // These groups have offsets that a link has committed. Each has its place in the response.
-  std::map<std::size_t, std::pair<Asked, GroupAnswer>> followed;
+  std::size_t missing = 0;
+  // The keys are the groups' places in the response.
+  std::map<std::size_t, Limited> limited;  // These need the bounds of their partitions.
+  std::map<std::size_t, Asked> held;       // These are asked for again.
 };
 
 // These groups have the same coordinator partition. Each has its place in the response.
@@ -258,6 +293,33 @@ void ask_confirmed(Node& node, const GroupCaller& caller, AskedTogether together
   }
 }
 
+void Pending::ask_coordinators(std::map<std::size_t, Asked> groups) {
+  missing = groups.size() + 1;
+  const auto image = node.image();
+  std::map<std::int32_t, AskedTogether> by_partition;
+  while (!groups.empty()) {
+    Asked& asked = groups.begin()->second;
+    asked.image = image;
+    const auto partition = node.groups->partition_of(asked.request.group_id);
+    AskedTogether& together = by_partition[partition ? partition->index() : -1];
+    together.partition = partition;
+    together.groups.insert(groups.extract(groups.begin()));
+  }
+  for (auto& [index, together] : by_partition) {
+    const auto partition = together.partition;
+    auto ask = [all = shared_from_this(),
+                kept = std::move(together)](EpochCheck::Result result) mutable {
+      ask_confirmed(all->node, all->caller, std::move(kept), result, all);
+    };
+    if (partition == nullptr) {
+      ask(EpochCheck::Result::kReplaced);
+    } else {
+      node.epoch_check->run(reactor, *partition, std::move(ask));
+    }
+  }
+  one_done();
+}
+
 }  // namespace
 
 void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
@@ -266,36 +328,18 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
       context.version >= kBatchSince ? request.groups : std::vector{only_group(request)};
   auto all = std::make_shared<Pending>(context, std::move(reply));
   all->response.groups.resize(groups.size());
-  const auto image = context.node.image();
-  std::map<std::int32_t, AskedTogether> by_partition;
+  all->client_id = context.client_id.substr(0, kNoticeClientIdBytesMax);
+  std::map<std::size_t, Asked> asked;
   for (std::size_t i = 0; i < groups.size(); ++i) {
     all->response.groups[i].group_id = groups[i].group_id;
-    Asked asked{.request = groups[i],
+    asked[i] = {.request = groups[i],
                 .version = context.version,
-                .image = image,
                 .require_stable = request.require_stable,
                 .wants_followed = request.moldau_wants_followed,
                 .is_link = is_link_with_marks(context.use),
-                .client_id = std::string(context.client_id.substr(0, kNoticeClientIdBytesMax))};
-    ++all->missing;
-    const auto partition = context.node.groups->partition_of(groups[i].group_id);
-    AskedTogether& together = by_partition[partition ? partition->index() : -1];
-    together.partition = partition;
-    together.groups.emplace(i, std::move(asked));
+                .client_id = all->client_id};
   }
-  for (auto& [index, together] : by_partition) {
-    const auto partition = together.partition;
-    auto ask = [&node = context.node, caller = nameless_caller(context), all,
-                kept = std::move(together)](EpochCheck::Result result) mutable {
-      ask_confirmed(node, caller, std::move(kept), result, all);
-    };
-    if (partition == nullptr) {
-      ask(EpochCheck::Result::kReplaced);
-    } else {
-      context.node.epoch_check->run(context.reactor, *partition, std::move(ask));
-    }
-  }
-  all->one_done();
+  all->ask_coordinators(std::move(asked));
 }
 
 }  // namespace broker::api

@@ -1,11 +1,11 @@
 // Decides whether a consumer below the log's start goes on there instead of getting
 // OFFSET_OUT_OF_RANGE, at which its auto.offset.reset could skip the records that are left.
-#include <vector>
+#include <optional>
+#include <string>
 
 #include "broker/api/records/fetch.h"
 #include "broker/api/records/fetch_position.h"
-#include "broker/link/core/repeated_records.h"
-#include "broker/membership/loss_reports.h"
+#include "broker/link/repeat_notices.h"
 #include "common/record/builder.h"
 
 namespace broker::api {
@@ -28,18 +28,10 @@ bool FetchOperation::continues_at_log_start(const Item& item) {
   const base::Offset start = item.answer.log_start;
   if (is_in_leading_gap(meta::losses_of(*image, id, index), from, start)) return true;
   const meta::Topic* topic = image->topic(id);
-  if (!application_client_id_ || from >= start || topic == nullptr || !topic->mirror) return false;
-  LossReports& reports = *node_.loss_reports;
-  const std::vector<meta::Loss> topic_losses = reports.of(id, -1);
-  std::vector<meta::Loss> partition_losses = reports.of(id, index);
-  for (const meta::Loss& each : reports.unrecorded()) {
-    if (each.topic_id == id && each.partition == index) partition_losses.push_back(each);
-  }
-  const PassedFetch passed{
-      *topic, index, from, start, topic_losses, partition_losses, *application_client_id_};
-  if (!passed.continues_at_log_start(node_.clock.wall_ms())) return false;
-  if (passed.needs_loss()) reports.record(passed.loss());
-  return true;
+  if (!application_client_id_ || topic == nullptr || !topic->mirror) return false;
+  RepeatNotices notices(*node_.loss_reports, image, {.client_id = *application_client_id_},
+                        node_.clock.wall_ms());
+  return notices.passes(*topic, index, from, start);
 }
 
 // The first batch may begin with deleted records, which a consumer hides only if they are below its

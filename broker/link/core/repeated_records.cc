@@ -27,12 +27,23 @@ std::string iso_date_of(std::chrono::year_month_day date) {
          field(unsigned{date.day()});
 }
 
-bool is_unacknowledged_repeat(const meta::Loss& loss) {
-  return loss.kind == meta::LossKind::kRepeated && !loss.is_acknowledged;
+bool has_unacknowledged(std::span<const meta::Loss> losses, std::int32_t partition) {
+  return std::ranges::any_of(losses, [partition](const meta::Loss& each) {
+    return each.partition == partition && !each.is_acknowledged;
+  });
 }
 
-// A notice's message is stored, and its last sentence tells to whom it applies.
+bool is_in_effect(const meta::Loss& notice, base::WallMs now) {
+  return utc_day_of(now) <= last_day_of_notice(notice.time_ms);
+}
+
+// A notice's message is stored, and its beginning and its end tell to whom it applies.
 constexpr std::string_view kForAllConsumers = " This applies to all consumers of the topic.";
+
+std::string about_group(std::string_view group) {
+  constexpr std::size_t kGroupBytesMax = 150;
+  return "The group \"" + meta::reportable_text(group, kGroupBytesMax) + "\"";
+}
 
 std::string for_client(std::string_view id) {
   return " This applies to the client ID \"" + meta::reportable_text(id) + "\".";
@@ -41,31 +52,48 @@ std::string for_client(std::string_view id) {
 }  // namespace
 
 meta::Loss repeat_notice(const meta::Topic& topic, const RepeatingReader& reader,
-                         std::span<const meta::Loss> topic_losses, base::WallMs now) {
+                         std::span<const meta::Loss> losses, base::WallMs now) {
   constexpr std::ptrdiff_t kNoticesPerDayMax = 16;
-  constexpr std::size_t kGroupBytesMax = 200;
   const std::string rule =
       " may repeat records, because a link has given it an earlier offset than it had at the "
-      "source. "
-      "Nothing is lost. Until the end of " +
+      "source. Until the end of " +
       iso_date_of(last_day_of_notice(now)) +
       " (UTC), a consumer that retention passes goes on at the first record that is left.";
   const std::string rule_for_all = rule + std::string(kForAllConsumers);
-  meta::Loss notice{.kind = meta::LossKind::kRepeated,
-                    .topic = topic.name,
-                    .topic_id = topic.id,
-                    .message = "A group" + rule + for_client(reader.client_id),
-                    .time_ms = now,
-                    .is_acknowledged = true};
-  if (reader.has_members)
-    notice.message =
-        "The group " + meta::reportable_text(reader.group, kGroupBytesMax) + rule_for_all;
+  meta::Loss notice{
+      .kind = meta::LossKind::kRepeated,
+      .topic = topic.name,
+      .topic_id = topic.id,
+      .message = about_group(reader.group) +
+                 (reader.has_members ? rule_for_all : rule + for_client(reader.client_id)),
+      .time_ms = now,
+      .is_acknowledged = true};
   // One notice stands for all further readers, so that they cannot fill the metadata.
   const auto is_of_today = [&](const meta::Loss& each) { return each.message.contains(rule); };
-  if (std::ranges::count(topic_losses, notice.message, &meta::Loss::message) == 0 &&
-      std::ranges::count_if(topic_losses, is_of_today) >= kNoticesPerDayMax)
+  if (std::ranges::count(losses, notice.message, &meta::Loss::message) == 0 &&
+      std::ranges::count_if(losses, is_of_today) >= kNoticesPerDayMax)
     notice.message = "A group" + rule_for_all;
   return notice;
+}
+
+std::optional<base::WallMs> notice_time_of_group(std::string_view group,
+                                                 std::span<const meta::Loss> losses,
+                                                 base::WallMs now) {
+  std::optional<base::WallMs> latest;
+  for (const meta::Loss& each : losses) {
+    if (is_in_effect(each, now) && each.message.starts_with(about_group(group)))
+      latest = std::max(latest.value_or(0), each.time_ms);
+  }
+  return latest;
+}
+
+bool keeps_client(std::string_view client_id, std::int32_t partition,
+                  std::span<const meta::Loss> losses, base::WallMs now) {
+  return has_unacknowledged(losses, partition) ||
+         std::ranges::any_of(losses, [&](const meta::Loss& each) {
+           return is_in_effect(each, now) && (each.message.ends_with(kForAllConsumers) ||
+                                              each.message.ends_with(for_client(client_id)));
+         });
 }
 
 meta::Loss loss_by_unstored_notice(const meta::Topic& topic, const std::string& group) {
@@ -88,19 +116,13 @@ bool PassedFetch::continues_at_log_start(base::WallMs now) const {
   // link's own offset in a mirror that is still empty is 0.
   if (from.value() != 0 && from.value() < first_copied_offset(topic, partition)) return false;
   if (MUTANT("link-resets-repeating-consumers")) return false;
-  return std::ranges::any_of(partition_losses, is_unacknowledged_repeat) ||
-         std::ranges::any_of(topic_losses, [&](const meta::Loss& each) {
-           return each.kind == meta::LossKind::kRepeated &&
-                  utc_day_of(now) <= last_day_of_notice(each.time_ms) &&
-                  (each.message.ends_with(kForAllConsumers) ||
-                   each.message.ends_with(for_client(client_id)));
-         });
+  return keeps_client(client_id, partition, losses, now);
 }
 
 // Retention may pass a slow consumer again and again, which must not fill the metadata.
 bool PassedFetch::needs_loss() const {
   return log_start.value() > first_copied_offset(topic, partition) &&
-         std::ranges::none_of(partition_losses, is_unacknowledged_repeat);
+         !has_unacknowledged(losses, partition);
 }
 
 meta::Loss PassedFetch::loss() const {

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -29,9 +30,19 @@ struct RepeatingReader {
   bool has_members = false;
   std::string_view client_id;
 };
+
+// In all of these, `losses` are the topic's of the kind kRepeated, among which are its notices.
 // A reader's notices of one day are equal, and are in effect until the end of the next.
 meta::Loss repeat_notice(const meta::Topic& topic, const RepeatingReader& reader,
-                         std::span<const meta::Loss> topic_losses, base::WallMs now);
+                         std::span<const meta::Loss> losses, base::WallMs now);
+// Returns the time of the latest notice that names the group and is in effect.
+std::optional<base::WallMs> notice_time_of_group(std::string_view group,
+                                                 std::span<const meta::Loss> losses,
+                                                 base::WallMs now);
+// Returns whether a notice for the client is in effect, or a loss of the partition is
+// unacknowledged.
+bool keeps_client(std::string_view client_id, std::int32_t partition,
+                  std::span<const meta::Loss> losses, base::WallMs now);
 // Below base::kLossLevel, the other brokers learn nothing of a notice. This loss says so.
 meta::Loss loss_by_unstored_notice(const meta::Topic& topic, const std::string& group);
 
@@ -41,8 +52,7 @@ struct PassedFetch {
   std::int32_t partition = 0;
   base::Offset from;
   base::Offset log_start;
-  std::span<const meta::Loss> topic_losses;
-  std::span<const meta::Loss> partition_losses;
+  std::span<const meta::Loss> losses;
   std::string_view client_id;
 
   bool continues_at_log_start(base::WallMs now) const;

@@ -17,39 +17,47 @@ class LinkRepeatedRecords : public testing::Test, protected TestLinkImage {
     add_topic("t", meta::Mirror{.link = "old", .first_offsets = {20}, .created_ms = 1});
   }
   meta::Loss notice(base::WallMs now, RepeatingReader reader = {"g", true}) const {
-    return repeat_notice(*image->topic("t"), reader, notices, now);
+    return repeat_notice(*image->topic("t"), reader, losses, now);
   }
   PassedFetch fetch(std::int64_t from, std::int64_t start = 50) const {
-    return {*image->topic("t"), 0, base::Offset(from), base::Offset(start), notices, losses, "app"};
+    return {*image->topic("t"), 0, base::Offset(from), base::Offset(start), losses, "app"};
   }
 
-  std::vector<meta::Loss> notices;
   std::vector<meta::Loss> losses;
 };
 
 // Goal: a notice lasts as long as it says, and an old one does not stand for a new one.
 TEST_F(LinkRepeatedRecords, ANoticeEndsWithTheNextDay) {
-  notices = {{.kind = meta::LossKind::kNotRestored}};
   EXPECT_FALSE(fetch(30).continues_at_log_start(0));
-  notices = {notice(5)};
-  EXPECT_THAT(notices[0].message, testing::HasSubstr("the end of 1970-01-02 "));
+  losses = {notice(5)};
+  EXPECT_THAT(losses[0].message, testing::HasSubstr("the end of 1970-01-02 "));
   EXPECT_TRUE(fetch(30).continues_at_log_start((2 * kDay) - 1));
   EXPECT_FALSE(fetch(30).continues_at_log_start(2 * kDay));
-  EXPECT_TRUE(notices[0].covers(notice(kDay - 1)));
-  EXPECT_FALSE(notices[0].covers(notice(kDay)));
+  EXPECT_TRUE(losses[0].covers(notice(kDay - 1)));
+  EXPECT_FALSE(losses[0].covers(notice(kDay)));
 }
 
 // Goal: a monitor changes nothing for other clients, and many of them add no further notices.
 TEST_F(LinkRepeatedRecords, ANoticeWithoutMembersIsForOneClient) {
-  notices = {notice(0, {.client_id = "app"})};
+  losses = {notice(0, {.client_id = "app"})};
   EXPECT_TRUE(fetch(30).continues_at_log_start(0));
-  notices.clear();
-  for (int i = 0; i < 16; ++i) notices.push_back(notice(0, {.client_id = std::to_string(i)}));
+  losses.clear();
+  for (int i = 0; i < 16; ++i) losses.push_back(notice(0, {.client_id = std::to_string(i)}));
   EXPECT_FALSE(fetch(30).continues_at_log_start(0));
-  EXPECT_EQ(notice(0, {.client_id = "3"}), notices[3]);
-  notices.push_back(notice(0, {.client_id = "app"}));
-  EXPECT_EQ(notice(0), notices.back());
+  EXPECT_EQ(notice(0, {.client_id = "3"}), losses[3]);
+  losses.push_back(notice(0, {.client_id = "app"}));
+  EXPECT_EQ(notice(0), losses.back());
   EXPECT_TRUE(fetch(30).continues_at_log_start(0));
+}
+
+// Goal: a group is recognized whichever client asks, and the longest message is stored whole.
+TEST_F(LinkRepeatedRecords, ANoticeNamesItsGroup) {
+  const std::string name(1000, 'g');
+  losses = {notice(5, {name, false, name.substr(0, kNoticeClientIdBytesMax)})};
+  EXPECT_LE(losses[0].message.size(), meta::kLossTextBytesMax);
+  EXPECT_EQ(notice_time_of_group(name, losses, kDay), 5);
+  EXPECT_FALSE(notice_time_of_group(name, losses, 2 * kDay));
+  EXPECT_FALSE(notice_time_of_group("g", losses, kDay));
 }
 
 // Goal: a consumer that was passed is reported once, and goes on until that is acknowledged.
@@ -66,7 +74,7 @@ TEST_F(LinkRepeatedRecords, ALossLastsUntilItIsAcknowledged) {
 
 // Goal: offsets from before the copy are neither reported nor kept, except for the link's own 0.
 TEST_F(LinkRepeatedRecords, RecordsBeforeTheCopyDoNotCount) {
-  notices = {notice(0)};
+  losses = {notice(0)};
   for (const int from : {-1, 1, 19}) EXPECT_FALSE(fetch(from).continues_at_log_start(0)) << from;
   EXPECT_TRUE(fetch(0).continues_at_log_start(0));
   EXPECT_FALSE(fetch(0, 20).needs_loss());
