@@ -1,10 +1,13 @@
 """A followed group skips no record when its source or its mirror loses some, or when it is reset."""
 
 import shutil
+import struct
 from pathlib import Path
+from typing import Any
 
-from confluent_kafka import OFFSET_INVALID, Consumer, TopicPartition
+from confluent_kafka import OFFSET_INVALID, Consumer, KafkaError, TopicPartition
 
+from harness import wire
 from harness.checks import equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
@@ -115,8 +118,19 @@ def mirror_a_topic_of_a_moved_group(sites: Sites) -> None:
     equal(losses(sites, b), [], "the losses")
 
 
+def fetch_offset_once(node: Any) -> tuple[int, int]:
+    """Returns the offset and the partition's error from OffsetFetch 3, which is all that aiokafka reads."""
+    partitions = wire.array([wire.string("orders") + wire.array([struct.pack(">i", 0)])])
+    with wire.Connection(node) as connection:
+        answer = connection.ask(9, 3, wire.string("billing") + partitions)
+    offset, _, error = struct.unpack_from(">qhh", answer, 4 + len(partitions))
+    return offset, error
+
+
 def pass_a_group_that_was_set_back(sites: Sites) -> None:
-    a, b = (node.bootstrap for node in two_nodes(sites))
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    equal(fetch_offset_once(target), (-1, KafkaError.NOT_COORDINATOR), "the answer without a coordinator")
     for topic in "orders", "results":
         create_topic(sites, a, topic, 1)
         write(a, [topic], 20)
@@ -126,6 +140,7 @@ def pass_a_group_that_was_set_back(sites: Sites) -> None:
     write(a, ["results"], 1)  # No mirror gets this record, so it holds the offset back.
     commit(a, "billing", "orders", [15])
     await_offset(b, "billing", 0)
+    equal(fetch_offset_once(target), (0, 0), "the answer that waits for its notice")
     equal(losses(sites, b), [], "the losses before retention")
     link.run("failover", "--yes")
     sites.commands(b).run("topic", "delete-records", "orders", "--before", "10", "--yes")
