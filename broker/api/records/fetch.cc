@@ -220,6 +220,7 @@ void FetchOperation::read() {
       follower_ ? node_.throttles->leader.left(reactor_.executor.now()) : INT64_MAX;
   for (auto& item : items_) {
     item.answer = ReadAnswer();
+    item.rewritten.reset();
     if (item.partition == nullptr) {
       item.answer.error = item.error;
       continue;
@@ -237,9 +238,7 @@ void FetchOperation::read() {
     auto outcome = reader_.read(*item.partition, request, item.answer);
     if (item.answer.error == ErrorCode::kOffsetOutOfRange && !follower_ &&
         continues_at_log_start(item)) [[unlikely]] {
-      request.from = std::exchange(item.answer, {}).log_start;
-      request.last_fetched_epoch.reset();
-      outcome = reader_.read(*item.partition, request, item.answer);
+      outcome = read_from_log_start(item, request);
     }
     if (outcome != tier::TieredReader::Outcome::kAnswered) note_missing_remote();
     if (!item.answer.slice) continue;

@@ -56,6 +56,8 @@ class FetchOperation final : public PartitionListener,
     wire::ErrorCode error = wire::ErrorCode::kNone;  // before any read
     bool waiting = false;
     ReadAnswer answer;
+    std::unique_ptr<base::Bytes>
+        rewritten;  // These records are sent instead of the answer's slice.
   };
 
   void resolve(const PartitionTable::Snapshot& table);
@@ -68,7 +70,7 @@ class FetchOperation final : public PartitionListener,
   void read();
   static std::optional<std::string> application_client_id(const Context& context);
   bool continues_at_log_start(const Item& item);
-  static std::optional<base::Bytes> hide_deleted_records(io::FileSlice& slice, base::Offset start);
+  tier::TieredReader::Outcome read_from_log_start(Item& item, ReadRequest request);
   void note_missing_remote();
   bool enough() const;
   base::Instant wait_end() const;
@@ -113,7 +115,6 @@ class FetchOperation final : public PartitionListener,
   std::int64_t bytes_ = 0;
   std::int64_t throttled_bytes_ = 0;  // of bytes_, what counts against the leader's throttle
   std::vector<Item> items_;
-  std::vector<base::Bytes> rewritten_batches_;  // The response has views of them.
   base::Timer timer_;
   tier::TieredReader reader_{node_.remote_reader, reactor_.executor, [this] { run_if_parked(); }};
   std::optional<base::Instant> remote_deadline_;  // It is set once records have been missing.

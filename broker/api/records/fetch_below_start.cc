@@ -1,7 +1,9 @@
 // Decides whether a consumer below the log's start goes on there instead of getting
 // OFFSET_OUT_OF_RANGE, at which its auto.offset.reset could skip the records that are left.
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "broker/api/records/fetch.h"
 #include "broker/api/records/fetch_position.h"
@@ -9,6 +11,30 @@
 #include "common/record/builder.h"
 
 namespace broker::api {
+namespace {
+
+// The first batch may begin with deleted records, which a consumer hides only if they are below its
+// position. Returns the records to send instead of the slice, if they differ. After an error, an
+// empty batch moves the consumer to the start, where it fetches as usual.
+std::optional<base::Bytes> hide_deleted_records(const io::FileSlice& slice, base::Offset start) {
+  constexpr std::size_t kDecompressedBytesMax = 64 << 20;
+  base::Bytes empty =
+      record::build_empty_batch({.base_offset = start - 1}, 0, record::kNoTimestamp);
+  base::Bytes bytes(sizeof(std::int64_t));
+  if (slice.file->read_at(bytes, slice.position) != bytes.size()) return empty;
+  if (base::load_be<std::int64_t>(bytes.data()) >= start.value()) return std::nullopt;
+  bytes.resize(slice.length);
+  if (slice.file->read_at(bytes, slice.position) != bytes.size()) return empty;
+  const auto first = record::BatchView::parse(bytes);
+  if (!first) return empty;
+  auto records = record::without_records_below(*first, start, kDecompressedBytesMax);
+  if (!records) return empty;
+  const base::BytesView rest = base::BytesView(bytes).subspan(first->total_size());
+  records->insert(records->end(), rest.begin(), rest.end());
+  return std::move(*records);
+}
+
+}  // namespace
 
 // Returns nothing for brokers, links, the command line and the gateway, which handle the error
 // without skipping.
@@ -34,30 +60,36 @@ bool FetchOperation::continues_at_log_start(const Item& item) {
   return notices.passes(*topic, index, from, start);
 }
 
-// The first batch may begin with deleted records, which a consumer hides only if they are below its
-// position. Returns a batch to send instead of the slice, if one is needed. That is empty only as a
-// last resort, because KafkaJS and kafka-go advance only at a record.
-std::optional<base::Bytes> FetchOperation::hide_deleted_records(io::FileSlice& slice,
-                                                                base::Offset start) {
-  constexpr std::size_t kRewrittenBytesMax = 64 << 20;
-  base::Bytes empty =
-      record::build_empty_batch({.base_offset = start - 1}, 0, record::kNoTimestamp);
-  base::Bytes bytes(record::kLogOverhead);
-  if (slice.file->read_at(bytes, slice.position) != bytes.size()) return empty;
-  if (base::load_be<std::int64_t>(bytes.data()) >= start.value()) return std::nullopt;
-  const std::size_t size =
-      bytes.size() + base::load_be<std::uint32_t>(bytes.data() + record::Layout::kLength);
-  if (size > slice.length) return base::Bytes();  // A later response has room for all of it.
-  bytes.resize(size);
-  if (slice.file->read_at(bytes, slice.position) != size) return empty;
-  const auto batch = record::BatchView::parse(bytes);
-  if (!batch) return empty;
-  base::Bytes rest =
-      record::without_records_below(*batch, start, kRewrittenBytesMax).value_or(empty);
-  if (rest == empty || rest.size() > record::kHeaderSize || size == slice.length) return rest;
-  slice.position += size;
-  slice.length -= size;
-  return std::nullopt;
+tier::TieredReader::Outcome FetchOperation::read_from_log_start(Item& item, ReadRequest request) {
+  ReadAnswer& answer = item.answer;
+  request.last_fetched_epoch.reset();
+  auto outcome = tier::TieredReader::Outcome::kAnswered;
+  const auto read_from = [&](base::Offset from) {
+    request.from = from;
+    answer = {};
+    outcome = reader_.read(*item.partition, request, answer);
+  };
+  // The start may rise between two reads.
+  const auto is_passed = [&] {
+    return answer.error == wire::ErrorCode::kOffsetOutOfRange && request.from < answer.log_start;
+  };
+  while (is_passed()) {
+    read_from(answer.log_start);
+    auto records =
+        answer.slice ? hide_deleted_records(answer.slice->bytes, request.from) : std::nullopt;
+    if (!records) continue;
+    // KafkaJS and kafka-go advance only at a record, and compaction may have left none in this
+    // batch.
+    const auto first = record::BatchView::parse(*records);
+    const base::Offset end = read_committed_ ? answer.last_stable : answer.high_watermark;
+    if (first && first->count() == 0 && request.from < first->next_offset() &&
+        first->next_offset() < end) {
+      read_from(first->next_offset());
+    } else {
+      item.rewritten = std::make_unique<base::Bytes>(std::move(*records));
+    }
+  }
+  return outcome;
 }
 
 }  // namespace broker::api

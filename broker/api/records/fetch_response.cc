@@ -102,11 +102,8 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
                                            .first_offset = aborted.first_offset.value()});
     }
   }
-  std::optional<base::Bytes> rewritten;
-  if (answer.slice && item.target->fetch_offset < answer.log_start.value()) [[unlikely]]
-    rewritten = hide_deleted_records(answer.slice->bytes, answer.log_start);
-  if (rewritten) {
-    out.records = wire::Records::of(rewritten_batches_.emplace_back(std::move(*rewritten)));
+  if (item.rewritten) {
+    out.records = wire::Records::of(*item.rewritten);
   } else if (answer.slice) {
     out.records = wire::Records::external(answer.slice->bytes.length,
                                           static_cast<std::uint32_t>(slices.size()));
