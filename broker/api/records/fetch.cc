@@ -234,6 +234,11 @@ void FetchOperation::read() {
     request.read_committed = read_committed_;
     request.any_replica = any_replica_;
     request.nearby = nearby_;
+    // @platformatic/kafka sends the current epoch as its last one, but a mirror has no batch in
+    // that.
+    if (application_client_id_ && !follower_ && request.last_fetched_epoch &&
+        request.last_fetched_epoch == request.leader_epoch && item.partition->is_mirror())
+      request.last_fetched_epoch.reset();
     if (follower_) request.follower->throttled_bytes_max = may_send - throttled_bytes_;
     auto outcome = reader_.read(*item.partition, request, item.answer);
     if (item.answer.error == ErrorCode::kOffsetOutOfRange && !follower_ &&
