@@ -21,14 +21,17 @@ const std::vector<meta::Loss>& RepeatNotices::losses_in(const meta::Topic& topic
 
 bool RepeatNotices::applies_to(const meta::Topic& topic, std::int32_t partition) {
   const std::vector<meta::Loss>& losses = losses_in(topic);
-  return notice_time_of_group(reader_.group, losses, now_) ||
-         (reader_.has_members && keeps_client(reader_.client_id, partition, losses, now_));
+  // Members that were set back have a notice for all consumers. Any other is a monitor's.
+  if (reader_.has_members) return keeps_client(reader_.client_id, partition, losses, now_);
+  return notice_time_of_group(reader_.group, losses, now_).has_value();
 }
 
 bool RepeatNotices::store(const meta::Topic& topic, bool is_set_back) {
   const std::vector<meta::Loss>& losses = losses_in(topic);
   const auto time = is_set_back ? now_ : notice_time_of_group(reader_.group, losses, now_);
-  if (!time || (!is_set_back && keeps_client(reader_.client_id, -1, losses, now_))) return true;
+  if (!time ||
+      (!is_set_back && (reader_.has_members || keeps_client(reader_.client_id, -1, losses, now_))))
+    return true;
   if (is_set_back && reader_.has_members && image_->level() < base::kLossLevel)
     reports_.record(loss_by_unstored_notice(topic, std::string(reader_.group)));
   // Full metadata may never have room, which must not stop the group.

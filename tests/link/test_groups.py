@@ -1,5 +1,6 @@
 """A followed group skips no record when its source or its mirror loses some, or when it is reset."""
 
+import json
 import shutil
 import struct
 from pathlib import Path
@@ -154,6 +155,28 @@ def pass_a_group_that_was_set_back(sites: Sites) -> None:
     equal(committed(b, "billing", "orders")[0][0], 10, "where a restarted consumer begins")
 
 
+def watch_a_paused_link(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 20)
+    commit(a, "billing", "orders", [15])
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("pause")
+
+    def notices() -> list[str]:
+        equal(fetch_offset_once(target), (15, 0), "the offset")
+        listed = json.loads(sites.commands(b).run("loss", "list", "--all", "--json"))["losses"]
+        return [each["message"].partition("This applies to ")[2] for each in listed]
+
+    until_equal("the notices", TIMEOUT, notices, ['the client ID "wire".'])
+    link.run("resume")
+    await_caught_up(link)
+    Reader("billing", b, ["orders"], continues=True, commits=False).start().stop_after(5)
+    equal(notices(), ['the client ID "wire".'], "the notices after the move")
+
+
 def run_groups(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "groups: offsets stay where the source's log has diverged": truncate_the_source,
@@ -161,4 +184,5 @@ def run_groups(suite: Suite, sites: Sites) -> None:
         "groups: a reset and a deletion at the source survive a restart here": reset_during_a_restart})
     run_tests(suite, sites, {
         "groups: a moved group reads a later topic whole": mirror_a_topic_of_a_moved_group,
+        "groups: a monitor's notice leaves other clients alone": watch_a_paused_link,
         "groups: retention does not send a repeating group to the end": pass_a_group_that_was_set_back}, long=True)

@@ -59,9 +59,9 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
 
 // A paused link cannot tell how far the group has come at the source.
 bool may_be_outdated(const meta::Image& image, const meta::Topic& topic,
-                     const group::FetchedOffsets& fetched) {
+                     const AskedOffsets& asked) {
   const meta::Link* link = topic.is_mirror() ? image.link(topic.mirror->link) : nullptr;
-  return link != nullptr && link->paused && fetched.has_members;
+  return link != nullptr && link->paused && asked.request.topics;
 }
 
 bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
@@ -123,8 +123,9 @@ std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOf
     const client::TopicPartition at{each.at.topic, each.at.partition};
     const bool is_limited = each.is_followed && (needs_promotion_offset(*image, at) ||
                                                  rises_with_log_start(*image, each) ||
-                                                 may_be_outdated(*image, *topic, fetched));
-    if (is_limited || (asked.request.topics && notices.applies_to(*topic, at.second)))
+                                                 may_be_outdated(*image, *topic, asked));
+    if (is_limited ||
+        (asked.request.topics && !each.is_followed && notices.applies_to(*topic, at.second)))
       needed.insert(at);
   }
   return needed;
@@ -141,13 +142,14 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
     const meta::Topic* topic = mirrored_topic_of(*image, each);
     const auto limit = limits.find(at);
     if (limit == limits.end() || topic == nullptr) {
-      if (each.is_followed) refuse_for_now(asked, each, fetched);
+      // Java and librdkafka fetch before they reset, so their own commits need no bounds.
+      if (each.is_followed || !asked.require_stable) refuse_for_now(asked, each, fetched);
       continue;
     }
     const bool is_set_back =
         each.is_followed && (limit_followed(node, asked, *image, limit->second, each) ||
-                             may_be_outdated(*image, *topic, fetched));
-    if (!asked.request.topics || (!is_set_back && !notices.applies_to(*topic, at.second))) continue;
+                             may_be_outdated(*image, *topic, asked));
+    if (!asked.request.topics || (each.is_followed && !is_set_back)) continue;
     if (!notices.store(*topic, is_set_back)) {
       refuse_for_now(asked, each, fetched);
     } else if (const std::int64_t start = limit->second.log_start;

@@ -134,7 +134,7 @@ meta::Loss PassedFetch::loss() const {
           .end = log_start,
           .message =
               "These records, and perhaps later ones, were deleted before a consumer reached "
-              "them. It went on at the first record that was left, because a link had set a "
+              "them. It goes on at the first record that is left, because a link had set a "
               "group of this topic back. Check that the groups have processed them at the "
               "source, and acknowledge this when they have caught up."};
 }
