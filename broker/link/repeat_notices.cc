@@ -43,7 +43,8 @@ bool RepeatNotices::passes(const meta::Topic& topic, std::int32_t partition, bas
                            base::Offset log_start) {
   if (from >= log_start) return false;
   losses_.erase(topic.id);  // store() may have added one.
-  const PassedFetch passed{topic, partition, from, log_start, losses_in(topic), reader_.client_id};
+  const PassedFetch passed{
+      topic, partition, from, log_start, losses_in(topic), reader_.client_id, reader_.group};
   if (!passed.continues_at_log_start(now_)) return false;
   if (passed.needs_loss()) reports_.record(passed.loss());
   return true;

@@ -152,7 +152,9 @@ def pass_a_group_that_was_set_back(sites: Sites) -> None:
     loss, = link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "repeated"])
     equal((loss["start_offset"], loss["end_offset"]), (3, 10), "the deleted offsets")
     commit(b, "billing", "orders", [4])
-    equal(committed(b, "billing", "orders")[0][0], 10, "where a restarted consumer begins")
+    equal(Reader("billing", b, ["orders"], continues=True).start().stop_after(10)[0].offset, 10, "a member's start")
+    link.until("a loss that names the group", lambda: any(
+        (each["application"], each["start_offset"]) == ("billing", 4) for each in losses(sites, b)))
 
 
 def watch_a_paused_link(sites: Sites) -> None:

@@ -42,11 +42,14 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
   if (held.offset >= start ||
       (held.leader_epoch != kHeldOffsetEpoch && !is_provisional(held) && held.offset < first))
     return;
+  const bool has_lost_nothing = is_provisional(held) && start <= first;
+  // The link is still going to raise this one, and a notice protects its consumers meanwhile.
+  if (is_provisional(held) && !has_lost_nothing && topic.is_mirror() &&
+      asked.image->level() >= base::kLossLevel)
+    return;
   held.offset = start;
   held.leader_epoch = -1;
-  // The results of a mirror's deleted records are still going to be copied.
-  if (!asked.request.topics || (is_provisional(held) && (topic.is_mirror() || start <= first)))
-    return;
+  if (!asked.request.topics || has_lost_nothing) return;
   node.loss_reports->record(
       {.kind = meta::LossKind::kApplication,
        .application = asked.request.group_id,
@@ -143,7 +146,8 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
     const auto limit = limits.find(at);
     if (limit == limits.end() || topic == nullptr) {
       // Java and librdkafka fetch before they reset, so their own commits need no bounds.
-      if (each.is_followed || !asked.require_stable) refuse_for_now(asked, each, fetched);
+      if (each.is_followed || (fetched.has_members && !asked.require_stable))
+        refuse_for_now(asked, each, fetched);
       continue;
     }
     const bool is_set_back =
@@ -153,9 +157,9 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
     if (!notices.store(*topic, is_set_back)) {
       refuse_for_now(asked, each, fetched);
     } else if (const std::int64_t start = limit->second.log_start;
-               !is_provisional(each) &&
+               fetched.has_members &&
                notices.passes(*topic, at.second, base::Offset(each.offset), base::Offset(start))) {
-      // Sarama compares its offset with the log's start, and resets without a Fetch.
+      // Sarama's members compare their offset with the log's start, and reset without a Fetch.
       each.offset = start;
       each.leader_epoch = -1;
     }

@@ -27,9 +27,11 @@ std::string iso_date_of(std::chrono::year_month_day date) {
          field(unsigned{date.day()});
 }
 
-bool has_unacknowledged(std::span<const meta::Loss> losses, std::int32_t partition) {
-  return std::ranges::any_of(losses, [partition](const meta::Loss& each) {
-    return each.partition == partition && !each.is_acknowledged;
+bool has_unacknowledged(std::span<const meta::Loss> losses, std::int32_t partition,
+                        std::string_view group = "") {
+  return std::ranges::any_of(losses, [&](const meta::Loss& each) {
+    return each.partition == partition && !each.is_acknowledged &&
+           (group.empty() || each.application == group);
   });
 }
 
@@ -122,7 +124,7 @@ bool PassedFetch::continues_at_log_start(base::WallMs now) const {
 // Retention may pass a slow consumer again and again, which must not fill the metadata.
 bool PassedFetch::needs_loss() const {
   return log_start.value() > first_copied_offset(topic, partition) &&
-         !has_unacknowledged(losses, partition);
+         !has_unacknowledged(losses, partition, group);
 }
 
 meta::Loss PassedFetch::loss() const {
@@ -132,6 +134,7 @@ meta::Loss PassedFetch::loss() const {
           .partition = partition,
           .start = std::max(from, base::Offset(first_copied_offset(topic, partition))),
           .end = log_start,
+          .application = std::string(group),
           .message =
               "These records, and perhaps later ones, were deleted before a consumer reached "
               "them. It goes on at the first record that is left, because a link had set a "

@@ -54,6 +54,7 @@ struct PassedFetch {
   base::Offset log_start;
   std::span<const meta::Loss> losses;
   std::string_view client_id;
+  std::string_view group;  // Only OffsetFetch tells it.
 
   bool continues_at_log_start(base::WallMs now) const;
   // The consumer does not notice the deleted records, so they are reported instead.

@@ -61,11 +61,12 @@ bool Loss::stops_mirror() const {
 }
 
 std::string Loss::subject() const {
-  if (!application.empty()) return "application " + application;
+  if (!application.empty() && kind != LossKind::kRepeated) return "application " + application;
   if (topic.empty()) return "the cluster";
   if (partition < 0) return "topic " + topic;
   const std::string first = std::to_string(start.value());
-  return topic + "-" + std::to_string(partition) + ", offsets " +
+  return (application.empty() ? "" : "application " + application + " in ") + topic + "-" +
+         std::to_string(partition) + ", offsets " +
          (end == kUnknownEnd ? "from " + first : first + " to " + std::to_string(end.value() - 1));
 }
 

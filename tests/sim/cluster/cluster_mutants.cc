@@ -162,7 +162,7 @@ constexpr Defect kDefects[] = {
     {"link-acknowledges-before-mirrored", 1, sim::run_link},
     {"link-ignores-offset-epochs", 10, sim::run_link},
     {"link-rewinds-groups", 1, sim::run_link},
-    {"session-tells-watermark-once", 3, sim::run_link},
+    {"session-tells-watermark-once", 1, sim::run_link},
     // the ownership of the prefix
     {"tier-writes-without-lease", 7, sim::run_tiered_owners},
     {"tier-silence-means-stopped", 9, sim::run_tiered_owners},
