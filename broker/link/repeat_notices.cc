@@ -19,23 +19,24 @@ const std::vector<meta::Loss>& RepeatNotices::losses_in(const meta::Topic& topic
   return found;
 }
 
-bool RepeatNotices::applies_to(const meta::Topic& topic, std::int32_t partition) {
+bool RepeatNotices::applies_to(const meta::Topic& topic) {
   const std::vector<meta::Loss>& losses = losses_in(topic);
-  // Members that were set back have a notice for all consumers. Any other is a monitor's.
-  if (reader_.has_members) return keeps_client(reader_.client_id, partition, losses, now_);
-  return notice_time_of_group(reader_.group, losses, now_).has_value();
+  return notice_time_of_group(reader_.group, losses, now_) ||
+         (reader_.has_members && keeps_client(reader_.client_id, losses, now_));
 }
 
 bool RepeatNotices::store(const meta::Topic& topic, bool is_set_back) {
   const std::vector<meta::Loss>& losses = losses_in(topic);
   const auto time = is_set_back ? now_ : notice_time_of_group(reader_.group, losses, now_);
-  if (!time ||
-      (!is_set_back && (reader_.has_members || keeps_client(reader_.client_id, -1, losses, now_))))
-    return true;
-  if (is_set_back && reader_.has_members && image_->level() < base::kLossLevel)
+  if (!time || (!is_set_back && keeps_client(reader_.client_id, losses, now_))) return true;
+  // The group's notice may be a monitor's, which must not spread to all consumers.
+  RepeatingReader reader{reader_.group, is_set_back && reader_.has_members, reader_.client_id};
+  // A monitor of many groups and topics must not displace the notices that are in effect.
+  if (!reader.has_members && image_->losses().size() >= meta::kLossesMax / 4) reader.group = "";
+  if (reader.has_members && image_->level() < base::kLossLevel)
     reports_.record(loss_by_unstored_notice(topic, std::string(reader_.group)));
   // Full metadata may never have room, which must not stop the group.
-  return reports_.record(repeat_notice(topic, reader_, losses, *time)) ||
+  return reports_.record(repeat_notice(topic, reader, losses, *time)) ||
          image_->losses().size() >= meta::kLossesMax;
 }
 

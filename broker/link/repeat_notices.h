@@ -19,8 +19,8 @@ class RepeatNotices {
                 base::WallMs now)
       : reports_(reports), image_(std::move(image)), reader_(reader), now_(now) {}
 
-  // Returns whether the reader's group may still be repeating records of the partition.
-  bool applies_to(const meta::Topic& topic, std::int32_t partition);
+  // Returns whether the reader's group may still be repeating records of the topic.
+  bool applies_to(const meta::Topic& topic);
   // Returns whether the reader may get its offset, and stores a notice otherwise. Unless that
   // offset `is_set_back`, it only extends the group's notice to this client.
   bool store(const meta::Topic& topic, bool is_set_back);

@@ -96,6 +96,13 @@ bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& im
          each.offset > limited;
 }
 
+// Sarama compares its offset with the log's start itself. Without members, the client may be a
+// monitor, for which a provisional offset that the link is about to raise must not cause a loss.
+bool may_reset_without_fetch(const AskedOffsets& asked, const group::FetchedOffsets& fetched,
+                             const group::FetchedOffset& offset) {
+  return fetched.has_members || (!asked.require_stable && !is_provisional(offset));
+}
+
 RepeatNotices notices_of(Node& node, const AskedOffsets& asked,
                          const group::FetchedOffsets& fetched) {
   return {*node.loss_reports,
@@ -127,8 +134,7 @@ std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOf
     const bool is_limited = each.is_followed && (needs_promotion_offset(*image, at) ||
                                                  rises_with_log_start(*image, each) ||
                                                  may_be_outdated(*image, *topic, asked));
-    if (is_limited ||
-        (asked.request.topics && !each.is_followed && notices.applies_to(*topic, at.second)))
+    if (is_limited || (asked.request.topics && !each.is_followed && notices.applies_to(*topic)))
       needed.insert(at);
   }
   return needed;
@@ -145,9 +151,7 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
     const meta::Topic* topic = mirrored_topic_of(*image, each);
     const auto limit = limits.find(at);
     if (limit == limits.end() || topic == nullptr) {
-      // Java and librdkafka fetch before they reset, so their own commits need no bounds.
-      if (each.is_followed || (fetched.has_members && !asked.require_stable))
-        refuse_for_now(asked, each, fetched);
+      if (each.is_followed || !asked.require_stable) refuse_for_now(asked, each, fetched);
       continue;
     }
     const bool is_set_back =
@@ -157,9 +161,8 @@ void limit_to_promotions(Node& node, const AskedOffsets& asked,
     if (!notices.store(*topic, is_set_back)) {
       refuse_for_now(asked, each, fetched);
     } else if (const std::int64_t start = limit->second.log_start;
-               fetched.has_members &&
+               may_reset_without_fetch(asked, fetched, each) &&
                notices.passes(*topic, at.second, base::Offset(each.offset), base::Offset(start))) {
-      // Sarama's members compare their offset with the log's start, and reset without a Fetch.
       each.offset = start;
       each.leader_epoch = -1;
     }

@@ -27,13 +27,8 @@ std::string iso_date_of(std::chrono::year_month_day date) {
          field(unsigned{date.day()});
 }
 
-bool has_unacknowledged(std::span<const meta::Loss> losses, std::int32_t partition,
-                        std::string_view group = "") {
-  return std::ranges::any_of(losses, [&](const meta::Loss& each) {
-    return each.partition == partition && !each.is_acknowledged &&
-           (group.empty() || each.application == group);
-  });
-}
+// This bounds a topic's notices of each form in a day, and its unacknowledged losses.
+constexpr std::ptrdiff_t kRepeatsPerTopicMax = 16;
 
 bool is_in_effect(const meta::Loss& notice, base::WallMs now) {
   return utc_day_of(now) <= last_day_of_notice(notice.time_ms);
@@ -44,6 +39,7 @@ constexpr std::string_view kForAllConsumers = " This applies to all consumers of
 
 std::string about_group(std::string_view group) {
   constexpr std::size_t kGroupBytesMax = 150;
+  if (group.empty()) return "A group";
   return "The group \"" + meta::reportable_text(group, kGroupBytesMax) + "\"";
 }
 
@@ -55,7 +51,6 @@ std::string for_client(std::string_view id) {
 
 meta::Loss repeat_notice(const meta::Topic& topic, const RepeatingReader& reader,
                          std::span<const meta::Loss> losses, base::WallMs now) {
-  constexpr std::ptrdiff_t kNoticesPerDayMax = 16;
   const std::string rule =
       " may repeat records, because a link has given it an earlier offset than it had at the "
       "source. Until the end of " +
@@ -70,11 +65,15 @@ meta::Loss repeat_notice(const meta::Topic& topic, const RepeatingReader& reader
                  (reader.has_members ? rule_for_all : rule + for_client(reader.client_id)),
       .time_ms = now,
       .is_acknowledged = true};
-  // One notice stands for all further readers, so that they cannot fill the metadata.
-  const auto is_of_today = [&](const meta::Loss& each) { return each.message.contains(rule); };
-  if (std::ranges::count(losses, notice.message, &meta::Loss::message) == 0 &&
-      std::ranges::count_if(losses, is_of_today) >= kNoticesPerDayMax)
-    notice.message = "A group" + rule_for_all;
+  // Ever wider notices stand for further readers, so that those cannot fill the metadata.
+  const auto count = std::ranges::count_if(
+      losses, [&](const meta::Loss& each) { return each.message.contains(rule); });
+  const auto is_new = [&] {
+    return std::ranges::count(losses, notice.message, &meta::Loss::message) == 0;
+  };
+  if (count >= kRepeatsPerTopicMax && is_new())
+    notice.message.replace(0, about_group(reader.group).size(), "A group");
+  if (count >= 2 * kRepeatsPerTopicMax && is_new()) notice.message = "A group" + rule_for_all;
   return notice;
 }
 
@@ -89,9 +88,9 @@ std::optional<base::WallMs> notice_time_of_group(std::string_view group,
   return latest;
 }
 
-bool keeps_client(std::string_view client_id, std::int32_t partition,
-                  std::span<const meta::Loss> losses, base::WallMs now) {
-  return has_unacknowledged(losses, partition) ||
+bool keeps_client(std::string_view client_id, std::span<const meta::Loss> losses,
+                  base::WallMs now) {
+  return !std::ranges::all_of(losses, &meta::Loss::is_acknowledged) ||
          std::ranges::any_of(losses, [&](const meta::Loss& each) {
            return is_in_effect(each, now) && (each.message.ends_with(kForAllConsumers) ||
                                               each.message.ends_with(for_client(client_id)));
@@ -118,13 +117,17 @@ bool PassedFetch::continues_at_log_start(base::WallMs now) const {
   // link's own offset in a mirror that is still empty is 0.
   if (from.value() != 0 && from.value() < first_copied_offset(topic, partition)) return false;
   if (MUTANT("link-resets-repeating-consumers")) return false;
-  return keeps_client(client_id, partition, losses, now);
+  return keeps_client(client_id, losses, now);
 }
 
 // Retention may pass a slow consumer again and again, which must not fill the metadata.
 bool PassedFetch::needs_loss() const {
+  const auto reports_reader = [this](const meta::Loss& each) {
+    return !each.is_acknowledged && (group.empty() || each.application == group);
+  };
   return log_start.value() > first_copied_offset(topic, partition) &&
-         !has_unacknowledged(losses, partition, group);
+         std::ranges::none_of(losses, reports_reader) &&
+         std::ranges::count(losses, false, &meta::Loss::is_acknowledged) < kRepeatsPerTopicMax;
 }
 
 meta::Loss PassedFetch::loss() const {
@@ -136,9 +139,9 @@ meta::Loss PassedFetch::loss() const {
           .end = log_start,
           .application = std::string(group),
           .message =
-              "These records, and perhaps later ones, were deleted before a consumer reached "
-              "them. It goes on at the first record that is left, because a link had set a "
-              "group of this topic back. Check that the groups have processed them at the "
+              "These records, and perhaps others of the topic, were deleted before a consumer had "
+              "committed them. It goes on at the first record that is left, because a link may "
+              "have set its group back. Check that the groups have processed them, here or at the "
               "source, and acknowledge this when they have caught up."};
 }
 

@@ -39,10 +39,9 @@ meta::Loss repeat_notice(const meta::Topic& topic, const RepeatingReader& reader
 std::optional<base::WallMs> notice_time_of_group(std::string_view group,
                                                  std::span<const meta::Loss> losses,
                                                  base::WallMs now);
-// Returns whether a notice for the client is in effect, or a loss of the partition is
+// Returns whether a notice for the client is in effect, or a loss of the topic is
 // unacknowledged.
-bool keeps_client(std::string_view client_id, std::int32_t partition,
-                  std::span<const meta::Loss> losses, base::WallMs now);
+bool keeps_client(std::string_view client_id, std::span<const meta::Loss> losses, base::WallMs now);
 // Below base::kLossLevel, the other brokers learn nothing of a notice. This loss says so.
 meta::Loss loss_by_unstored_notice(const meta::Topic& topic, const std::string& group);
 

@@ -42,9 +42,10 @@ TEST_F(LinkRepeatedRecords, ANoticeWithoutMembersIsForOneClient) {
   losses = {notice(0, {.client_id = "app"})};
   EXPECT_TRUE(fetch(30).continues_at_log_start(0));
   losses.clear();
-  for (int i = 0; i < 16; ++i) losses.push_back(notice(0, {.client_id = std::to_string(i)}));
+  for (int i = 0; i < 32; ++i) losses.push_back(notice(0, {.client_id = std::to_string(i)}));
   EXPECT_FALSE(fetch(30).continues_at_log_start(0));
   EXPECT_EQ(notice(0, {.client_id = "3"}), losses[3]);
+  EXPECT_EQ(notice(0, {.group = "other", .client_id = "20"}), losses[20]);
   losses.push_back(notice(0, {.client_id = "app"}));
   EXPECT_EQ(notice(0), losses.back());
   EXPECT_TRUE(fetch(30).continues_at_log_start(0));
@@ -70,6 +71,19 @@ TEST_F(LinkRepeatedRecords, ALossLastsUntilItIsAcknowledged) {
   losses[0].is_acknowledged = true;
   EXPECT_TRUE(fetch(60, 70).needs_loss());
   EXPECT_FALSE(fetch(60, 70).continues_at_log_start(0));
+}
+
+// Goal: many groups and partitions do not fill the metadata.
+TEST_F(LinkRepeatedRecords, ATopicHasFewLosses) {
+  for (int i = 0; i < 200; ++i) {
+    const std::string group = std::to_string(i / 10);
+    PassedFetch passed = fetch(30);
+    passed.group = group;
+    passed.partition = i % 10;
+    if (passed.needs_loss()) losses.push_back(passed.loss());
+  }
+  ASSERT_EQ(losses.size(), 16U);
+  EXPECT_EQ(losses[1].subject(), "application 1 in t-0, offsets 30 to 49");
 }
 
 // Goal: offsets from before the copy are neither reported nor kept, except for the link's own 0.
