@@ -9,7 +9,7 @@ from typing import Any
 from confluent_kafka import OFFSET_INVALID, Consumer, KafkaError, TopicPartition
 
 from harness import wire
-from harness.checks import equal
+from harness.checks import check, equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
 from harness.wait import until_equal
@@ -179,6 +179,20 @@ def watch_a_paused_link(sites: Sites) -> None:
     equal(notices(), ['the client ID "wire".'], "the notices after the move")
 
 
+def fetch_in_the_current_epoch(sites: Sites) -> None:
+    """@platformatic/kafka sends the current leader epoch as that of its last record."""
+    source, target = two_nodes(sites)
+    create_topic(sites, source.bootstrap, "orders", 1)
+    last = write(source.bootstrap, ["orders"], 2)[-1]
+    await_caught_up(mirror_all(sites, source.bootstrap, target.bootstrap))
+    epoch = json.loads(sites.commands(target.bootstrap).run("partition", "list", "orders", "--json"))[0]["leader_epoch"]
+    limits = struct.pack(">xiiiibii", -1, 0, 0, 1 << 20, 0, 0, -1)
+    partition = struct.pack(">iiqiqix", 0, epoch, last.offset, epoch, -1, 1 << 20)
+    with wire.Connection(target) as connection:
+        answer = connection.ask(1, 12, limits + b"\x02\x07orders\x02" + partition + b"\x00\x01\x01\x00")
+    check(last.value in answer, "the mirror does not return the record")
+
+
 def run_groups(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "groups: offsets stay where the source's log has diverged": truncate_the_source,
@@ -187,4 +201,5 @@ def run_groups(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "groups: a moved group reads a later topic whole": mirror_a_topic_of_a_moved_group,
         "groups: a monitor's notice leaves other clients alone": watch_a_paused_link,
+        "groups: a mirror serves a consumer that names its current epoch": fetch_in_the_current_epoch,
         "groups: retention does not send a repeating group to the end": pass_a_group_that_was_set_back}, long=True)
