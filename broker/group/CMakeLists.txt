@@ -10,7 +10,7 @@ moldau_library(broker_group
     consumer/consumer_heartbeat.cc consumer/consumer_members.cc consumer/consumer_offsets.cc
     consumer/consumer_protocol.cc consumer/consumer_reconcile.cc consumer/consumer_target.cc epochs/assignment_pacer.cc
     epochs/topics_hash.cc migration/classic_member_rules.cc migration/protocol_migration.cc offsets/expire.cc
-    offsets/offset_rules.cc offsets/offset_store.cc offsets/txn_offsets.cc
+    offsets/offset_rules.cc offsets/offset_store.cc offsets/repeat.cc offsets/txn_offsets.cc
     streams/assign/active_tasks.cc streams/assign/standby_tasks.cc streams/assign/task_assignor.cc
     streams/assign/topology.cc
     share/share_assignor.cc share/share_codec.cc share/share_group.cc share/share_rules.cc share/share_state_rules.cc
@@ -23,7 +23,7 @@ moldau_test(broker_group_test
     classic/membership_test.cc consumer/consumer_assignor_test.cc consumer/consumer_captured_test.cc
     consumer/consumer_heartbeat_test.cc consumer/consumer_pace_test.cc consumer/consumer_replay_test.cc
     epochs/epoch_group_test.cc migration/protocol_migration_test.cc offsets/offset_store_test.cc
-    offsets/offsets_test.cc offsets/txn_offsets_test.cc
+    offsets/offsets_test.cc offsets/repeat_test.cc offsets/txn_offsets_test.cc
     streams/assign/task_assignor_test.cc streams/assign/topology_test.cc
     share/share_assignor_test.cc share/share_rules_test.cc share/share_state_rules_test.cc
     streams/streams_group_test.cc streams/streams_heartbeat_test.cc shard_budget_test.cc

@@ -169,7 +169,13 @@ void GroupCoordinator::handle(const Call& call, const wire::LeaveGroupRequest& r
 
 void GroupCoordinator::handle(const Call& call, const CommitOffsets& request, Output& out) {
   Turn turn = turn_of(call, out);
+  if (request.member_id == kRepeatCommitId && request.generation < 0 && !request.producer)
+    return offsets_.commit_repeats(call, request, turn);
   if (offsets_.commit(call, request, turn)) classic_.on_commit(request, turn);
+}
+
+void GroupCoordinator::handle(const Call& call, const FindRepeats& request, Output& out) {
+  turn_of(call, out).answer(call.token, offsets_.find_repeats(request));
 }
 
 void GroupCoordinator::handle(const Call& call, const DescribeGroup& request, Output& out) {

@@ -84,6 +84,7 @@ class GroupCoordinator {
   void handle(const Call& call, const wire::LeaveGroupRequest& request, Output& out);
   void handle(const Call& call, const CommitOffsets& request, Output& out);
   void handle(const Call& call, const FetchOffsets& request, Output& out);
+  void handle(const Call& call, const FindRepeats& request, Output& out);
   void handle(const Call& call, const ListGroups& request, Output& out);
   void handle(const Call& call, const DescribeGroup& request, Output& out);
   void handle(const Call& call, const DeleteGroup& request, Output& out);

@@ -128,8 +128,11 @@ LogRecord decode_offset(wire::Reader& key, std::optional<base::BytesView> value)
                                  .metadata = std::move(saved.metadata),
                                  .commit_ms = saved.commit_timestamp,
                                  .expire_ms = std::nullopt,
-                                 .topic_id = saved.topic_id};
-  if (saved.expire_timestamp >= 0) record.value->expire_ms = saved.expire_timestamp;
+                                 .topic_id = saved.topic_id,
+                                 .repeat = {saved.moldau_repeat_start, saved.moldau_repeat_end,
+                                            std::move(saved.moldau_repeat_readers)}};
+  const std::int64_t expire_ms = std::max(saved.expire_timestamp, saved.moldau_expire_timestamp);
+  if (expire_ms >= 0) record.value->expire_ms = expire_ms;
   return record;
 }
 
@@ -169,9 +172,14 @@ Record encode_offset(std::string_view group_id, const TopicPartition& at,
                                       .commit_timestamp = value.commit_ms,
                                       .expire_timestamp = value.expire_ms.value_or(-1),
                                       .topic_id = value.topic_id,
-                                      .moldau_is_followed = value.is_followed};
-  // Only version 1 has room for an expiry, and it has none for the rest.
-  const std::int16_t version = value.expire_ms            ? kOffsetWithExpiry
+                                      .moldau_is_followed = value.is_followed,
+                                      .moldau_repeat_start = value.repeat.start,
+                                      .moldau_repeat_end = value.repeat.end,
+                                      .moldau_repeat_readers = value.repeat.readers,
+                                      .moldau_expire_timestamp = value.expire_ms.value_or(-1)};
+  // Kafka reads an expiry only in version 1, which has no room for the rest.
+  const std::int16_t version = !value.repeat.is_empty()   ? kOffsetWithTopicId
+                               : value.expire_ms          ? kOffsetWithExpiry
                                : value.topic_id.is_zero() ? kOffsetPlain
                                                           : kOffsetWithTopicId;
   return {.key = offset_key(group_id, at), .value = encode(version, saved, version)};

@@ -5,11 +5,13 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "broker/group/ids.h"
+#include "broker/group/offsets/repeat.h"
 #include "broker/group/orders.h"
 #include "broker/group/share/share_requests.h"
 #include "broker/group/streams/streams_requests.h"
@@ -84,7 +86,8 @@ struct CommitOffsets {  // OffsetCommit 2-10, after the handler took out the unk
     std::int64_t offset = 0;
     std::int32_t leader_epoch = -1;
     std::string metadata;
-    bool is_followed = false;  // See CommittedOffset.
+    bool is_followed = false;     // See CommittedOffset.
+    std::int64_t repeat_end = 0;  // With 0, an ordinary commit keeps the stored end.
   };
   std::string group_id;
   std::int32_t generation = -1;
@@ -94,6 +97,7 @@ struct CommitOffsets {  // OffsetCommit 2-10, after the handler took out the unk
   std::optional<Producer> producer;         // of TxnOffsetCommit
   std::optional<std::uint64_t> guard;       // the same: see Partition::begin_verification
   std::vector<Partition> partitions;
+  std::optional<ReaderId> reader;  // The commits of links and transactions have none.
 };
 
 struct EndTransaction {  // the marker for this partition of __consumer_offsets, checked already
@@ -133,6 +137,10 @@ struct ListGroups {
   std::vector<std::string> states;  // empty: all
   std::vector<std::string> types;
 };
+struct FindRepeats {
+  std::shared_ptr<const std::set<std::string>> topics;  // It is never null.
+  ReaderId reader = 0;
+};
 struct DescribeGroup {
   std::string group_id;
 };
@@ -161,6 +169,7 @@ struct FetchedOffset {
   std::string metadata;
   wire::ErrorCode error = wire::ErrorCode::kNone;
   bool is_followed = false;
+  Repeat repeat;
 };
 struct FetchedOffsets {
   wire::ErrorCode error = wire::ErrorCode::kNone;  // the whole group's
@@ -176,6 +185,15 @@ struct ListedGroup {
 struct ListedGroups {
   wire::ErrorCode error = wire::ErrorCode::kNone;
   std::vector<ListedGroup> groups;
+};
+struct FoundRepeats {
+  struct Entry {
+    std::string group_id;
+    TopicPartition at;
+    std::int64_t start = 0;
+    std::int64_t end = 0;
+  };
+  std::vector<Entry> entries;
 };
 struct DescribedMember {
   std::string member_id;
@@ -215,7 +233,7 @@ using Response =
                  wire::ConsumerGroupHeartbeatResponse, DescribedConsumerGroup,
                  wire::ShareGroupHeartbeatResponse, DescribedShareGroup, SharePartitionsListed,
                  ShareStateChanged, StreamsHeartbeatAnswer, StreamsTopicsNoted,
-                 DescribedStreamsGroup>;
+                 DescribedStreamsGroup, FoundRepeats>;
 struct Reply {
   Token token;
   Response response;

@@ -39,6 +39,7 @@ struct ReplaceWithError {
   void operator()(StreamsHeartbeatAnswer& answer) const {
     answer = {.response = {.error_code = error()}};
   }
+  void operator()(FoundRepeats& /*response*/) const {}
   void operator()(StreamsTopicsNoted& /*response*/) const {}
   void operator()(DescribedStreamsGroup& response) const {
     std::string group_id = std::move(response.group.group_id);

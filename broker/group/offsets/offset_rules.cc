@@ -27,15 +27,6 @@ void mark_unstable(const FetchOffsets& request, const GroupOffsets& offsets,
             .error = ErrorCode::kUnstableOffsetCommit};
 }
 
-// Each record repeats the group id, so a short request could take tens of MB. Apache Kafka refuses
-// every commit of more than 1 MiB by default; here only one with a very long id is refused.
-bool repeats_too_much(const CommitOffsets& request) {
-  constexpr std::size_t kUsualIdBytesMax = 255;
-  constexpr std::size_t kRepeatedBytesMax = 1 << 20;
-  const std::size_t id_bytes = request.group_id.size();
-  return id_bytes > kUsualIdBytesMax && id_bytes * request.partitions.size() > kRepeatedBytesMax;
-}
-
 // Which partitions get a record: of those that are named again, the last whose metadata fits.
 std::vector<bool> find_last_commits(const OffsetsCommitted& response) {
   const auto& partitions = response.partitions;
@@ -95,23 +86,26 @@ bool has_expected_offsets(const CommitOffsets& request, const GroupOffsets& offs
   std::string present(allows_members(request) ? kBesideMembersPrefix : kConditionalCommitPrefix);
   for (const auto& partition : request.partitions) {
     if (offsets.unstable.contains(partition.at)) return false;
-    const CommittedOffset* value = offsets.find(partition.at);
-    // OffsetFetch hides the offsets of a deleted topic that had the same name.
-    const bool is_visible =
-        value != nullptr && (value->topic_id.is_zero() || value->topic_id == partition.topic_id);
-    if (is_visible && allows_members(request) && !value->is_followed) return false;
-    append_expected_offset(present, is_visible ? value->offset : -1);
+    const CommittedOffset* value = offsets.find(partition.at, partition.topic_id);
+    if (value != nullptr && allows_members(request) && !value->is_followed) return false;
+    append_expected_offset(present, value != nullptr ? value->offset : -1);
   }
   return present == request.member_id;
 }
-
-// A link may put a mark before metadata that has the largest size.
-constexpr std::size_t kLinkMarkBytesMax = 32;
 
 // Since version 9 a commit to a group that does not exist is told so.
 constexpr std::int16_t kGroupIdNotFoundSince = 9;
 
 }  // namespace
+
+// Each record repeats the group id, so a short request could take tens of MB. Apache Kafka refuses
+// every commit of more than 1 MiB by default; here only one with a very long id is refused.
+bool OffsetRules::has_too_many_id_bytes(const CommitOffsets& request) {
+  constexpr std::size_t kUsualIdBytesMax = 255;
+  constexpr std::size_t kRepeatedBytesMax = 1 << 20;
+  const std::size_t id_bytes = request.group_id.size();
+  return id_bytes > kUsualIdBytesMax && id_bytes * request.partitions.size() > kRepeatedBytesMax;
+}
 
 ErrorCode OffsetRules::check_commit(const Call& call, const CommitOffsets& request,
                                     const Group* group) const {
@@ -141,7 +135,7 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
   Group* group = groups_.find(request.group_id);
   const ErrorCode refusal = check_commit(call, request, group);
   if (refusal != ErrorCode::kNone) return refuse(refusal);
-  if (repeats_too_much(request)) {
+  if (has_too_many_id_bytes(request)) {
     return refuse(ErrorCode::kInvalidCommitOffsetSize);
   }
 
@@ -169,6 +163,7 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
     if (!is_last[i]) continue;
     const auto& partition = request.partitions[i];
     CommittedOffset value = offset_to_store(request, partition, turn.wall_ms);
+    value.repeat = repeat_after(request, partition);
     records.push_back(encode_offset(request.group_id, partition.at, value));
     stored.emplace_back(partition.at, std::move(value));
   }
@@ -203,7 +198,8 @@ void OffsetRules::fetch(const Call& call, const FetchOffsets& request, Turn& tur
                                    .offset = value.offset,
                                    .leader_epoch = value.leader_epoch,
                                    .metadata = value.metadata,
-                                   .is_followed = value.is_followed});
+                                   .is_followed = value.is_followed,
+                                   .repeat = value.repeat});
   };
   const GroupOffsets& offsets = store_.of(request.group_id);
   if (request.all) {

@@ -21,6 +21,9 @@ namespace broker::group {
 
 struct OffsetRecord;
 
+// A link may put a mark before metadata that has the largest size.
+inline constexpr std::size_t kLinkMarkBytesMax = 32;
+
 class OffsetRules {
  public:
   OffsetRules(const Config& config, GroupTable& groups, ShardLog& log, Stats& stats)
@@ -29,6 +32,7 @@ class OffsetRules {
   // Each of these responds through `turn`, at once or in a later turn. commit() returns whether it
   // accepted the request.
   bool commit(const Call& call, const CommitOffsets& request, Turn& turn);
+  void commit_repeats(const Call& call, const CommitOffsets& request, Turn& turn);
   void fetch(const Call& call, const FetchOffsets& request, Turn& turn);
   void delete_offsets(const Call& call, const DeleteOffsets& request, Turn& turn);
   void end_transaction(const Call& call, const EndTransaction& request, Turn& turn);
@@ -43,11 +47,15 @@ class OffsetRules {
   // Removes all offsets of the group, and returns the tombstones for the caller to append.
   std::vector<Record> remove_all(const std::string& group_id);
 
+  FoundRepeats find_repeats(const FindRepeats& request) const;
   const OffsetStore& store() const { return store_; }
 
  private:
   wire::ErrorCode check_commit(const Call& call, const CommitOffsets& request,
                                const Group* group) const;
+  static bool has_too_many_id_bytes(const CommitOffsets& request);
+  Repeat repeat_after(const CommitOffsets& request,
+                      const CommitOffsets::Partition& partition) const;
   void remove(Group& group, const std::vector<TopicPartition>& partitions, Turn& turn);
 
   const Config& config_;

@@ -31,6 +31,13 @@ const CommittedOffset* GroupOffsets::find(const TopicPartition& at) const {
   return partition == topic->second.end() ? nullptr : &partition->second;
 }
 
+const CommittedOffset* GroupOffsets::find(const TopicPartition& at,
+                                          const base::Uuid& topic_id) const {
+  const CommittedOffset* value = find(at);
+  return value != nullptr && (value->topic_id.is_zero() || value->topic_id == topic_id) ? value
+                                                                                        : nullptr;
+}
+
 const GroupOffsets& OffsetStore::of(std::string_view group_id) const {
   static const GroupOffsets kNoOffsets;
   const auto found = groups_.find(group_id);

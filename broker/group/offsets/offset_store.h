@@ -28,6 +28,7 @@ struct CommittedOffset {
   base::WallMs commit_ms = 0;
   std::optional<base::WallMs> expire_ms;  // OffsetCommit 2 to 4 sets it with a retention time.
   base::Uuid topic_id;                    // It is zero when unknown.
+  Repeat repeat;
   // The store numbers offsets as they are written, so that the end of a transaction does not undo a
   // later commit. The number is not in the log and does not count for equality.
   struct Order {
@@ -45,6 +46,8 @@ struct GroupOffsets {
 
   // Returns the committed offset, or null.
   const CommittedOffset* find(const TopicPartition& at) const;
+  // This one ignores the offset of a deleted topic that had the same name.
+  const CommittedOffset* find(const TopicPartition& at, const base::Uuid& topic_id) const;
   bool empty() const { return committed_count == 0 && unstable.empty(); }
 };
 

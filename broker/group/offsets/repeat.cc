@@ -1,0 +1,92 @@
+// The part of OffsetRules that stores and finds repeats.
+#include "broker/group/offsets/repeat.h"
+
+#include <map>
+#include <utility>
+
+#include "broker/group/limits.h"
+#include "broker/group/offsets/offset_rules.h"
+#include "broker/group/record_codec.h"
+#include "common/base/mutant.h"
+
+namespace broker::group {
+
+Repeat OffsetRules::repeat_after(const CommitOffsets& request,
+                                 const CommitOffsets::Partition& partition) const {
+  const CommittedOffset* stored =
+      store_.of(request.group_id).find(partition.at, partition.topic_id);
+  const Repeat before = stored != nullptr ? stored->repeat : Repeat();
+  const std::int64_t end = std::max(before.end, partition.repeat_end);
+  // A link's commit does not move the consumers that are already running.
+  if (!partition.is_followed && (partition.offset >= end || MUTANT("group-forgets-repeats")))
+    return {};
+  return before.with(partition.offset, end, request.reader);
+}
+
+// A missing offset is created only if it has a link's mark, which lets the link replace it.
+void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request, Turn& turn) {
+  using wire::ErrorCode;
+  const GroupOffsets& offsets = store_.of(request.group_id);
+  const Group* known = groups_.find(request.group_id);
+  const bool has_room = known != nullptr ? known->type() != GroupType::kShare : !groups_.is_full();
+  OffsetsCommitted response;
+  std::map<TopicPartition, CommittedOffset> changed;
+  for (const auto& each : request.partitions) {
+    ErrorCode& error = response.partitions.emplace_back(each.at).error;
+    const CommittedOffset* stored = offsets.find(each.at, each.topic_id);
+    const bool may_create = each.is_followed && has_room &&
+                            each.metadata.size() <= kLinkMarkBytesMax &&
+                            offsets.committed_count + changed.size() < kOffsetsPerGroupMax;
+    // The record would win over the earlier one of an open transaction.
+    if (offsets.unstable.contains(each.at) || (stored == nullptr && !may_create) ||
+        has_too_many_id_bytes(request)) {
+      error = ErrorCode::kUnknownMemberId;
+      continue;
+    }
+    CommittedOffset value = stored != nullptr ? *stored
+                                              : CommittedOffset{.offset = each.offset,
+                                                                .is_followed = true,
+                                                                .metadata = each.metadata,
+                                                                .commit_ms = turn.wall_ms,
+                                                                .topic_id = each.topic_id};
+    value.repeat = value.repeat.with(each.offset, each.repeat_end, request.reader);
+    if (stored == nullptr || value != *stored) changed[each.at] = std::move(value);
+  }
+  if (!changed.empty()) {
+    std::vector<Record> records;
+    records.reserve(changed.size());
+    for (const auto& [at, value] : changed)
+      records.push_back(encode_offset(request.group_id, at, value));
+    Group& group = groups_.find_or_create(request.group_id);
+    group.logged = true;
+    std::vector<OffsetStore::Commit> commits(changed.begin(), changed.end());
+    store_.put(request.group_id, std::nullopt, commits);
+    log_.append_in_parts(group, std::move(records), turn);
+  }
+  log_.answer_after(log_.last_append(), call.token, std::move(response), turn);
+}
+
+// The repeats of several groups in one partition become one, which bounds the answer.
+FoundRepeats OffsetRules::find_repeats(const FindRepeats& request) const {
+  constexpr std::size_t kNamedGroupBytesMax = 255;
+  std::map<TopicPartition, FoundRepeats::Entry> widest;
+  for (const auto& [group_id, offsets] : store_.groups()) {
+    for (const auto& [topic, partitions] : offsets.committed) {
+      if (!request.topics->contains(topic)) continue;
+      for (const auto& [index, value] : partitions) {
+        const Repeat& repeat = value.repeat;
+        if (!repeat.has_reader(request.reader)) continue;
+        const TopicPartition at{topic, index};
+        auto& entry = widest.try_emplace(at, "", at, repeat.start).first->second;
+        if (repeat.end > entry.end) entry.group_id = group_id.substr(0, kNamedGroupBytesMax);
+        entry.start = std::min(entry.start, repeat.start);
+        entry.end = std::max(entry.end, repeat.end);
+      }
+    }
+  }
+  FoundRepeats found;
+  for (auto& [at, entry] : widest) found.entries.push_back(std::move(entry));
+  return found;
+}
+
+}  // namespace broker::group

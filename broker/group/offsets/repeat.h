@@ -1,0 +1,55 @@
+// Describes the records of one partition that a group reads again. It is pure.
+//
+// A link or a restore may give a group an earlier offset than it had, even the log's start.
+// Retention can then pass its consumer, and auto.offset.reset=latest would skip all that the group
+// has never read. So the committed offset carries the range that is repeated, until the group
+// commits its end. A Fetch within that range continues at the log's start (repeated_records.h).
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "common/base/crc32c.h"
+
+namespace broker::group {
+
+// A Fetch does not name its group, so its sender is recognized by its user and its client ID.
+using ReaderId = std::int32_t;
+inline ReaderId reader_id_of(std::string_view user, std::string_view client_id) {
+  const std::uint32_t of_user = ~base::crc32c(base::as_bytes(user));
+  return static_cast<ReaderId>(base::crc32c(base::as_bytes(client_id), of_user));
+}
+
+struct Repeat {
+  // The link sets the end when it has read the group's offset at the source.
+  static constexpr std::int64_t kUnknownEnd = INT64_MAX;
+  // A full list stands for every client, because a reader that is left out could skip records.
+  static constexpr std::size_t kReadersMax = 16;
+
+  std::int64_t start = 0;
+  std::int64_t end = 0;
+  std::vector<ReaderId> readers;  // They have fetched or committed the group's offset.
+
+  bool is_empty() const { return start >= end; }
+  bool has_reader(ReaderId reader) const {
+    return readers.size() >= kReadersMax || std::ranges::count(readers, reader) > 0;
+  }
+  // Returns the repeat with another end, given that the reader is at `offset`.
+  Repeat with(std::int64_t offset, std::int64_t new_end, std::optional<ReaderId> reader) const {
+    Repeat next{readers.empty() ? offset : std::min(start, offset), new_end, readers};
+    if (next.start < 0 || next.is_empty()) return {};
+    if (reader && !has_reader(*reader)) next.readers.push_back(*reader);
+    return next;
+  }
+  friend bool operator==(const Repeat&, const Repeat&) = default;
+};
+
+// An OffsetCommit with this member ID changes only the repeats of its partitions, also while the
+// group has members. Earlier releases refuse it as a conditional commit.
+inline constexpr std::string_view kRepeatCommitId = "moldau-expects-repeats";
+
+}  // namespace broker::group

@@ -1,0 +1,103 @@
+#include "broker/group/offsets/repeat.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/group/test_bench.h"
+
+namespace broker::group::testing {
+namespace {
+
+class Repeats : public ::testing::Test {
+ protected:
+  static constexpr ReaderId kReader = 7;
+
+  ErrorCode commit(const CommitOffsets& request) {
+    return bench.ask<OffsetsCommitted>(request, 8).partitions.at(0).error;
+  }
+  static CommitOffsets repeat(std::int64_t start, std::int64_t end, ReaderId reader = kReader) {
+    CommitOffsets request = commit_one("g", start);
+    request.member_id = kRepeatCommitId;
+    request.partitions[0].repeat_end = end;
+    request.reader = reader;
+    return request;
+  }
+  // Returns the end of the reader's repeat, or 0.
+  std::int64_t end_for(ReaderId reader = kReader, const std::string& topic = "t") {
+    const FindRepeats search{std::make_shared<std::set<std::string>>(std::set{topic}), reader};
+    const auto found = bench.ask<FoundRepeats>(search, 4);
+    return found.entries.empty() ? 0 : found.entries[0].end;
+  }
+  std::vector<FetchedOffset> offsets() {
+    return bench.ask<FetchedOffsets>(FetchOffsets{.group_id = "g", .all = true}, 8).partitions;
+  }
+
+  Bench bench;
+};
+
+// Goal: commits in any format and restarts keep a repeat until the group has reached its end.
+TEST_F(Repeats, LastUntilTheGroupCommitsTheirEnd) {
+  commit(commit_one("g", 10));
+  ASSERT_EQ(commit(repeat(5, 50)), ErrorCode::kNone);
+  EXPECT_EQ(offsets().at(0).offset, 10);
+  CommitOffsets expiring = commit_one("g", 49);
+  expiring.retention = 1h;
+  commit(expiring);
+  bench.restart();
+  EXPECT_EQ(offsets().at(0).repeat, (Repeat{5, 50, {kReader}}));
+  commit(commit_one("g", 50));
+  EXPECT_EQ(end_for(), 0);
+}
+
+TEST_F(Repeats, OutlastTheCommitOfALink) {
+  commit(commit_one("g", 10));
+  commit(repeat(10, 50));
+  CommitOffsets raised = commit_one("g", 50);
+  raised.partitions[0].is_followed = true;
+  commit(raised);
+  EXPECT_EQ(end_for(), 50);
+}
+
+TEST_F(Repeats, EndIfTheSourceHadTheSameOffset) {
+  commit(commit_one("g", 10));
+  commit(repeat(10, Repeat::kUnknownEnd));
+  commit(repeat(10, 10));
+  EXPECT_EQ(offsets().at(0).repeat, Repeat());
+}
+
+TEST_F(Repeats, ApplyOnlyToTheirReadersUntilTheListIsFull) {
+  commit(commit_one("g", 10));
+  for (ReaderId each = 1; each <= 16; ++each) {
+    EXPECT_EQ(end_for(each), 0);
+    commit(repeat(10, 50, each));
+    EXPECT_EQ(end_for(each), 50);
+  }
+  EXPECT_EQ(end_for(99), 50);
+  EXPECT_EQ(end_for(99, "other"), 0);
+  EXPECT_NE(reader_id_of("ab", "c"), reader_id_of("a", "bc"));
+}
+
+TEST_F(Repeats, CreateOnlyAnOffsetThatALinkMayReplace) {
+  CommitOffsets request = repeat(0, 50);
+  EXPECT_EQ(commit(request), ErrorCode::kUnknownMemberId);
+  EXPECT_TRUE(offsets().empty());
+  request.partitions[0].is_followed = true;
+  EXPECT_EQ(commit(request), ErrorCode::kNone);
+  EXPECT_TRUE(offsets().at(0).is_followed);
+}
+
+// Goal: a transaction keeps the repeat, and a change of the repeat does not undo its offset.
+TEST_F(Repeats, WaitForAnOpenTransaction) {
+  const Producer producer{base::ProducerId(7), base::ProducerEpoch(0)};
+  commit(commit_one("g", 10));
+  commit(repeat(10, 50));
+  CommitOffsets pending = commit_one("g", 20);
+  pending.producer = producer;
+  commit(pending);
+  EXPECT_EQ(commit(repeat(10, 60)), ErrorCode::kUnknownMemberId);
+  bench.ask<TransactionEnded>(EndTransaction{producer, {.commit = true}}, 0);
+  EXPECT_EQ(offsets().at(0).offset, 20);
+  EXPECT_EQ(end_for(), 50);
+}
+
+}  // namespace
+}  // namespace broker::group::testing
