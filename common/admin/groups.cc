@@ -31,7 +31,8 @@ Try<client::CommittedOffsets> committed_offsets(
       committed[{topic.name, partition.partition_index}] = {
           .offset = partition.committed_offset,
           .leader_epoch = partition.committed_leader_epoch,
-          .metadata = partition.metadata.value_or("")};
+          .metadata = partition.metadata.value_or(""),
+          .repeat_end = partition.moldau_repeat_end};
     }
   }
   return committed;

@@ -99,7 +99,8 @@ io::Task<Try<void>> try_commit_with_metadata(Client& client, Committer committer
                                                 .committed_offset = offset.offset,
                                                 .committed_leader_epoch = offset.leader_epoch,
                                                 .committed_metadata = offset.metadata,
-                                                .moldau_is_followed = offset.is_followed});
+                                                .moldau_is_followed = offset.is_followed,
+                                                .moldau_repeat_end = offset.repeat_end});
   }
   const Target target = Target::coordinator(committer.group);
   const auto reply = co_await client.try_call<wire::OffsetCommitResponse>(

@@ -17,7 +17,8 @@ struct CommittedOffset {
   std::int64_t offset = -1;
   std::int32_t leader_epoch = -1;
   std::string metadata;
-  bool is_followed = false;  // A cluster link marks its commits so.
+  bool is_followed = false;     // A cluster link marks its commits so.
+  std::int64_t repeat_end = 0;  // The group was here before a link or a restore set it back.
   friend bool operator==(const CommittedOffset&, const CommittedOffset&) = default;
 };
 using CommittedOffsets = std::map<TopicPartition, CommittedOffset>;

@@ -42,6 +42,7 @@ void add_group_offsets(const admin::ListedGroup& group, const client::CommittedO
     saved->set_offset(committed.offset);
     saved->set_leader_epoch(committed.leader_epoch);
     saved->set_metadata(committed.metadata);
+    saved->set_repeat_end(committed.repeat_end);
   }
   if (last == nullptr) return;
   out.set_name(group.name);

@@ -43,8 +43,10 @@ std::vector<client::CommittedOffsets> commits_of(const proto::BackupGroup& group
     for (const auto& each : saved.partitions()) {
       if (topic == nullptr || image.partition(topic->name, each.index()) == nullptr) continue;
       if (commits.empty() || commits.back().size() == kOffsetsPerCommit) commits.emplace_back();
-      commits.back()[{topic->name, each.index()}] = {each.offset(), each.leader_epoch(),
-                                                     each.metadata()};
+      commits.back()[{topic->name, each.index()}] = {.offset = each.offset(),
+                                                     .leader_epoch = each.leader_epoch(),
+                                                     .metadata = each.metadata(),
+                                                     .repeat_end = each.repeat_end()};
     }
   }
   return commits;

@@ -160,7 +160,9 @@ void Rewind::lower_groups(const proto::Backup& earlier) {
       first.set_leader_epoch(-1);
       const SavedOffset& then = before.contains(where) ? *before[where] : first;
       if (then.offset() >= saved.offset()) return;
+      const std::int64_t reached = std::max(saved.offset(), saved.repeat_end());
       saved = then;
+      saved.set_repeat_end(reached);
       moved_groups_.insert(group.name());
     });
   }
@@ -195,7 +197,10 @@ void Rewind::place_offsets(const proto::Backup& written) {
   *backup_.mutable_tables() = written.tables();
   const auto place = [&](const BackupPartition& where, SavedOffset& saved) {
     std::int64_t offset = 0;  // All other partitions begin again.
-    if (const auto range = ranges_.find(where); range != ranges_.end()) {
+    const auto range = ranges_.find(where);
+    saved.set_repeat_end(
+        std::min(saved.repeat_end(), range != ranges_.end() ? range->second.end : 0));
+    if (range != ranges_.end()) {
       // An offset outside the log would leave the choice to auto.offset.reset.
       offset = std::min(std::max(saved.offset(), range->second.start), range->second.end);
       if (offset == saved.offset() || MUTANT("tier-restore-keeps-offsets-beyond-end")) return;

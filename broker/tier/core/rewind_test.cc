@@ -90,6 +90,17 @@ TEST(Rewind, NeverRaisesAnOffset) {
   EXPECT_EQ(placed(rewound({pipeline_at(90, {.end = 90}), TestBackup()}, 0)).offset(), 5);
 }
 
+// Goal: a group repeats up to its newest offset, or as far as it did before, within the log.
+TEST(Rewind, KeepsHowFarAGroupHadRead) {
+  std::vector history{pipeline_at(90, {.end = 90}), pipeline_at(60, {.end = 60})};
+  EXPECT_EQ(placed(rewound(history, 90)).repeat_end(), 0);
+  EXPECT_EQ(placed(rewound(history, 0)).repeat_end(), 90);
+  history[0].backup.mutable_groups(0)->mutable_topics(0)->mutable_partitions(0)->set_repeat_end(
+      500);
+  EXPECT_EQ(placed(rewound(history, 90)).repeat_end(), 100);
+  EXPECT_EQ(placed(rewound(history, 0)).repeat_end(), 100);
+}
+
 // Goal: an offset outside the log moves into it, and loses the epoch of its old record.
 TEST(Rewind, ClampsToTheRestoredLog) {
   EXPECT_EQ(placed(rewound({pipeline_at(100, {.end = 0})}, 0)).leader_epoch(), 3);
