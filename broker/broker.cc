@@ -184,13 +184,14 @@ void Broker::begin() {
   node_.leader_check = leader_check_.get();
   epoch_check_ = std::make_unique<EpochCheck>(node_, seams_.random.split("epoch check"));
   node_.epoch_check = epoch_check_.get();
-  promotions_ = std::make_unique<PromotionLookup>(node_, seams_.random.split("promotions"));
-  node_.promotions = promotions_.get();
   make_coordinators();
   links_ = std::make_unique<Links>(node_, seams_.load_source_security,
                                    accept_on(0, config_.inter_broker_listener_name),
                                    seams_.random.split("links"));
   node_.links = links_.get();
+  promotions_ = std::make_unique<PromotionLookup>(node_, seams_.random.split("promotions"),
+                                                  links_->in_process_net());
+  node_.promotions = promotions_.get();
   if (seams_.object_store != nullptr) {
     tiering_ = std::make_unique<Tiering>(node_, *seams_.object_store, seams_.random.split("tier"));
     node_.tiering = tiering_.get();

@@ -66,7 +66,7 @@ void GroupCoordinators::ask(const std::string& group_id, GroupCaller caller, Gro
   (*shard)->ask(std::move(caller), std::move(request), std::move(done));
 }
 
-void GroupCoordinators::ask_all(const GroupCaller& caller, const group::ListGroups& request,
+void GroupCoordinators::ask_all(const GroupCaller& caller, const GroupRequest& request,
                                 std::move_only_function<void(std::vector<GroupAnswer>)> done) {
   const auto shards = shards_->all();
   const auto image = node_.image();

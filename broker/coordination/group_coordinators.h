@@ -29,7 +29,7 @@ class Partition;
 template <class OneShard>
 class ShardTable;
 
-// One request for one group, or for one shard (ListGroups).
+// One request for one group, or for one shard (ListGroups and FindRepeats).
 using GroupRequest =
     std::variant<wire::JoinGroupRequest, wire::SyncGroupRequest, wire::HeartbeatRequest,
                  wire::LeaveGroupRequest, group::CommitOffsets, group::FetchOffsets,
@@ -37,7 +37,8 @@ using GroupRequest =
                  group::ListGroups, group::DescribeGroup, group::DeleteGroup, group::DeleteOffsets,
                  group::EndTransaction, group::ConsumerHeartbeat, group::DescribeConsumerGroup,
                  group::ShareHeartbeat, group::DescribeShareGroup, group::ListSharePartitions,
-                 group::SubscribeShareGroup, group::ResetShareOffsets, group::DeleteShareOffsets>;
+                 group::SubscribeShareGroup, group::ResetShareOffsets, group::DeleteShareOffsets,
+                 group::FindRepeats>;
 
 // The shard's answer, or why no shard could be asked: COORDINATOR_LOAD_IN_PROGRESS,
 // COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
@@ -69,7 +70,7 @@ class GroupCoordinators {
   void ask(const std::string& group_id, GroupCaller caller, GroupRequest request, GroupDone done);
   // On caller.back. The same to every shard this broker has; `done` gets one answer each, in order
   // of partition.
-  void ask_all(const GroupCaller& caller, const group::ListGroups& request,
+  void ask_all(const GroupCaller& caller, const GroupRequest& request,
                std::move_only_function<void(std::vector<GroupAnswer>)> done);
 
   // Any thread. Ends a producer's transaction in this partition of the offsets topic: the marker is

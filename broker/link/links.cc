@@ -9,6 +9,7 @@
 #include "broker/link/failover_losses.h"
 #include "broker/link/fetch/mirror_set.h"
 #include "broker/link/in_process_net.h"
+#include "broker/link/repeat_lookup.h"
 #include "broker/link/replaceable_security.h"
 #include "broker/link/sync/link_sync.h"
 #include "broker/membership/controller_client.h"
@@ -68,10 +69,13 @@ Links::Links(Node& node, LoadSourceSecurity load, io::Net::Accept accept, base::
       load_(load ? std::move(load) : without_security(node)),
       random_(random),
       checks_(std::make_shared<LinkChecks>(node, load_, random_.split("checks"))) {
-  if (!node.config.controller_quorum_voters.empty()) return;
   const base::NodeIdentity self{node.cluster_id, base::NodeRole::kBroker, node.broker_id.value()};
-  in_process_net_ = std::make_unique<InProcessNet>(home(), self, std::move(accept));
+  if (node.config.controller_quorum_voters.empty())
+    in_process_net_ = std::make_unique<InProcessNet>(home(), self, std::move(accept));
+  repeats_ = std::make_unique<RepeatLookup>(node, random_.split("repeats"), in_process_net());
 }
+
+io::Net* Links::in_process_net() { return in_process_net_.get(); }
 
 io::Net& Links::local_net() { return in_process_net_ ? *in_process_net_ : node_.reactors[0]->net; }
 

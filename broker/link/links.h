@@ -24,6 +24,7 @@ namespace broker {
 class FetchLoop;
 class InProcessNet;
 class LinkChecks;
+class RepeatLookup;
 
 class Links {
  public:
@@ -42,6 +43,7 @@ class Links {
   void abandon();
   // Returns the network through which links reach this cluster.
   io::Net& local_net();
+  io::Net* in_process_net();  // It is null unless the broker runs alone.
   // Returns the clients of the link's forwarder, or null unless the link runs on this broker.
   std::shared_ptr<LinkClients> shared_clients(const std::string& link) const;
 
@@ -53,6 +55,7 @@ class Links {
   // This callback comes on `back` instead.
   void look_up_first_offset(FirstOffsetQuery query, io::Executor& back,
                             std::move_only_function<void(FirstOffset)> done);
+  RepeatLookup& repeats() { return *repeats_; }
 
   struct Traffic {
     std::atomic<std::uint64_t> mirrored_bytes{0};
@@ -81,6 +84,7 @@ class Links {
   meta::ImagePtr image_;
   std::map<std::string, std::unique_ptr<Running>> running_;
   std::shared_ptr<LinkChecks> checks_;
+  std::unique_ptr<RepeatLookup> repeats_;
   std::vector<std::weak_ptr<FetchLoop>> loops_;
   FirstOffsetWaits first_offset_waits_;
   bool is_reporting_ = false;

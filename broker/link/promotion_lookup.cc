@@ -9,7 +9,6 @@
 namespace broker {
 namespace {
 
-constexpr std::chrono::seconds kPromotionLookupTimeout{3};
 constexpr std::int32_t kHighWatermarkWaitMs = 200;
 constexpr std::chrono::seconds kPromotionWarningInterval{10};
 
@@ -23,12 +22,8 @@ struct PromotionLookup::Round {
   PromotionOffsets offsets;
 };
 
-PromotionLookup::PromotionLookup(Node& node, base::Random random)
-    : node_(node),
-      peers_(node, random,
-             {.purpose = "promotion-lookup",
-              .request_timeout = kPromotionLookupTimeout,
-              .backoff_most = std::chrono::milliseconds(50)}) {}
+PromotionLookup::PromotionLookup(Node& node, base::Random random, io::Net* in_process)
+    : node_(node), peers_(node, random, "promotion-lookup", in_process) {}
 
 void PromotionLookup::run(Reactor& reactor, const meta::Image& image,
                           std::set<client::TopicPartition> partitions, Done done) {

@@ -10,7 +10,7 @@
 #include <set>
 
 #include "broker/link/core/promotion_query.h"
-#include "broker/replication/broker_peers.h"
+#include "broker/link/lookup_peers.h"
 #include "common/client/record.h"
 
 namespace broker {
@@ -20,7 +20,7 @@ class PromotionLookup {
   // The result lacks the partitions whose leader has not answered in the epoch that the image has.
   using Done = std::move_only_function<void(const PromotionOffsets&)>;
 
-  PromotionLookup(Node& node, base::Random random);
+  PromotionLookup(Node& node, base::Random random, io::Net* in_process);
 
   // This must be called on `reactor`, with partitions of the image. It calls `done` there, from
   // within or after at most three seconds.
@@ -33,7 +33,7 @@ class PromotionLookup {
   void one_done(Round& round, base::Instant now);
 
   Node& node_;
-  BrokerPeers peers_;
+  LookupPeers peers_;
   std::atomic<base::Instant> next_warning_{};
 };
 

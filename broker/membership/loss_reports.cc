@@ -17,7 +17,6 @@ constexpr int kLossesPerRequest = 500;
 constexpr std::chrono::seconds kLossReportTimeout{10};
 
 void log_loss(base::Diag& diag, const meta::Loss& loss) {
-  if (loss.is_acknowledged) return diag.warn("loss", loss.message, {{"of", loss.subject()}});
   diag.error("loss", loss.message,
              {{"kind", std::string(meta::name_of(loss.kind))}, {"of", loss.subject()}});
 }

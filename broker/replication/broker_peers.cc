@@ -39,7 +39,8 @@ PeerConnection* BrokerPeers::connection_to(Reactor& reactor, base::BrokerId peer
   if (connection == nullptr) {
     const std::string name = "broker-" + std::to_string(node_.broker_id.value());
     connection = std::make_unique<PeerConnection>(
-        reactor.executor, reactor.net, node_.diag,
+        reactor.executor, options_.home_net != nullptr ? *options_.home_net : reactor.net,
+        node_.diag,
         random_.split("peer " + std::to_string(peer.value()) + " of reactor " +
                       std::to_string(reactor.index)),
         PeerConnection::Options{

@@ -21,6 +21,8 @@ class BrokerPeers {
     std::string purpose;  // The client ID ends with it.
     base::Duration request_timeout{};
     base::Duration backoff_most{};
+    // If this is set, it replaces the network, and all calls must come on the home reactor.
+    io::Net* home_net = nullptr;
   };
   // Before the first call.
   BrokerPeers(Node& node, base::Random random);

@@ -55,9 +55,8 @@ void add_loss_metrics(host::Metrics& metrics, const Node& node) {
     for (const auto& [id, loss] : image->losses()) {
       if (!loss->is_acknowledged) ++counts[std::string(meta::name_of(loss->kind))];
     }
-    for (const meta::Loss& loss : node.loss_reports->unrecorded()) {
-      if (!loss.is_acknowledged) ++counts[std::string(meta::name_of(loss.kind))];
-    }
+    for (const meta::Loss& loss : node.loss_reports->unrecorded())
+      ++counts[std::string(meta::name_of(loss.kind))];
     for (const auto& [kind, count] : counts) emit({{"kind", kind}}, count);
   };
   metrics.gauges(

@@ -4,16 +4,15 @@ import json
 import shutil
 import struct
 from pathlib import Path
-from typing import Any
 
-from confluent_kafka import OFFSET_INVALID, Consumer, KafkaError, TopicPartition
+from confluent_kafka import OFFSET_INVALID
 
 from harness import wire
 from harness.checks import check, equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
 from harness.wait import until_equal
-from link.clients import READING, Reader, commit, committed, write
+from link.clients import Reader, commit, committed, write
 from link.steps import await_caught_up, await_problems, create_topic, mirror_all, run_tests, two_nodes
 from link.test_retention import losses
 
@@ -119,66 +118,6 @@ def mirror_a_topic_of_a_moved_group(sites: Sites) -> None:
     equal(losses(sites, b), [], "the losses")
 
 
-def fetch_offset_once(node: Any) -> tuple[int, int]:
-    """Returns the offset and the partition's error from OffsetFetch 3, which is all that aiokafka reads."""
-    partitions = wire.array([wire.string("orders") + wire.array([struct.pack(">i", 0)])])
-    with wire.Connection(node) as connection:
-        answer = connection.ask(9, 3, wire.string("billing") + partitions)
-    offset, _, error = struct.unpack_from(">qhh", answer, 4 + len(partitions))
-    return offset, error
-
-
-def pass_a_group_that_was_set_back(sites: Sites) -> None:
-    source, target = two_nodes(sites)
-    a, b = source.bootstrap, target.bootstrap
-    equal(fetch_offset_once(target), (-1, KafkaError.NOT_COORDINATOR), "the answer without a coordinator")
-    for topic in "orders", "results":
-        create_topic(sites, a, topic, 1)
-        write(a, [topic], 20)
-    link = mirror_all(sites, a, b)
-    await_caught_up(link)
-    link.run("promote", "--topics", "results", "--yes")
-    write(a, ["results"], 1)  # No mirror gets this record, so it holds the offset back.
-    commit(a, "billing", "orders", [15])
-    await_offset(b, "billing", 0)
-    equal(fetch_offset_once(target), (0, 0), "the answer that waits for its notice")
-    equal(losses(sites, b), [], "the losses before retention")
-    link.run("failover", "--yes")
-    sites.commands(b).run("topic", "delete-records", "orders", "--before", "10", "--yes")
-    slow = Consumer({"bootstrap.servers": b, "group.id": "billing", "auto.offset.reset": "latest", **READING})
-    slow.assign([TopicPartition("orders", 0, 3)])
-    equal([each.offset() for each in slow.consume(10, TIMEOUT)], list(range(10, 20)), "the records that are left")
-    slow.close()
-    loss, = link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "repeated"])
-    equal((loss["start_offset"], loss["end_offset"]), (3, 10), "the deleted offsets")
-    commit(b, "billing", "orders", [4])
-    equal(Reader("billing", b, ["orders"], continues=True).start().stop_after(10)[0].offset, 10, "a member's start")
-    link.until("a loss that names the group", lambda: any(
-        (each["application"], each["start_offset"]) == ("billing", 4) for each in losses(sites, b)))
-
-
-def watch_a_paused_link(sites: Sites) -> None:
-    source, target = two_nodes(sites)
-    a, b = source.bootstrap, target.bootstrap
-    create_topic(sites, a, "orders", 1)
-    write(a, ["orders"], 20)
-    commit(a, "billing", "orders", [15])
-    link = mirror_all(sites, a, b)
-    await_caught_up(link)
-    link.run("pause")
-
-    def notices() -> list[str]:
-        equal(fetch_offset_once(target), (15, 0), "the offset")
-        listed = json.loads(sites.commands(b).run("loss", "list", "--all", "--json"))["losses"]
-        return [each["message"].partition("This applies to ")[2] for each in listed]
-
-    until_equal("the notices", TIMEOUT, notices, ['the client ID "wire".'])
-    link.run("resume")
-    await_caught_up(link)
-    Reader("billing", b, ["orders"], continues=True, commits=False).start().stop_after(5)
-    equal(notices(), ['the client ID "wire".'], "the notices after the move")
-
-
 def fetch_in_the_current_epoch(sites: Sites) -> None:
     """@platformatic/kafka sends the current leader epoch as that of its last record."""
     source, target = two_nodes(sites)
@@ -200,6 +139,4 @@ def run_groups(suite: Suite, sites: Sites) -> None:
         "groups: a reset and a deletion at the source survive a restart here": reset_during_a_restart})
     run_tests(suite, sites, {
         "groups: a moved group reads a later topic whole": mirror_a_topic_of_a_moved_group,
-        "groups: a monitor's notice leaves other clients alone": watch_a_paused_link,
-        "groups: a mirror serves a consumer that names its current epoch": fetch_in_the_current_epoch,
-        "groups: retention does not send a repeating group to the end": pass_a_group_that_was_set_back}, long=True)
+        "groups: a mirror serves a consumer that names its current epoch": fetch_in_the_current_epoch}, long=True)

@@ -134,7 +134,6 @@ void add_unrecorded_losses(const Node& node, std::vector<TiersResponse::Problem>
   const bool can_be_recorded = node.image()->level() >= base::kLossLevel;
   TiersResponse::Problem lost{.kind = "records-lost"};
   for (const meta::Loss& loss : node.loss_reports->unrecorded()) {
-    if (loss.is_acknowledged) continue;
     if (can_be_recorded && node.clock.wall_ms() - loss.time_ms < kUnrecordedLossMs) continue;
     // An unclean election causes other losses, and its message says what to do.
     if (lost.message.empty() || loss.kind == meta::LossKind::kUnclean)

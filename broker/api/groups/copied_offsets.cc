@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/link/repeat_notices.h"
+#include "broker/link/links.h"
+#include "broker/link/repeat_lookup.h"
 #include "broker/membership/loss_reports.h"
-#include "common/base/level.h"
+#include "common/meta/link_pattern.h"
 
 namespace broker::api {
 namespace {
@@ -43,10 +44,8 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
       (held.leader_epoch != kHeldOffsetEpoch && !is_provisional(held) && held.offset < first))
     return;
   const bool has_lost_nothing = is_provisional(held) && start <= first;
-  // The link is still going to raise this one, and a notice protects its consumers meanwhile.
-  if (is_provisional(held) && !has_lost_nothing && topic.is_mirror() &&
-      asked.image->level() >= base::kLossLevel)
-    return;
+  // The link is still going to raise this one, and a repeat protects its consumers meanwhile.
+  if (is_provisional(held) && !has_lost_nothing && topic.is_mirror()) return;
   held.offset = start;
   held.leader_epoch = -1;
   if (!asked.request.topics || has_lost_nothing) return;
@@ -60,11 +59,19 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
            "produce the missing input again. If nobody uses the group, delete it."});
 }
 
-// A paused link cannot tell how far the group has come at the source.
-bool may_be_outdated(const meta::Image& image, const meta::Topic& topic,
-                     const AskedOffsets& asked) {
+// The link may not have seen the group's last commits at the source, as during a pause or an
+// outage. Most monitors ask without members and without requiring stable offsets.
+bool may_be_outdated(const meta::Image& image, const meta::Topic& topic, const AskedOffsets& asked,
+                     const group::FetchedOffsets& fetched) {
   const meta::Link* link = topic.is_mirror() ? image.link(topic.mirror->link) : nullptr;
-  return link != nullptr && link->paused && asked.request.topics;
+  return link != nullptr && asked.request.topics &&
+         (link->paused || fetched.has_members || asked.require_stable) &&
+         meta::follows_group(*link, asked.request.group_id);
+}
+
+bool is_marked_as_earlier(const group::FetchedOffset& offset) {
+  return is_rewound(offset) || is_provisional(offset) ||
+         (offset.is_followed && offset.leader_epoch == kHeldOffsetEpoch);
 }
 
 bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
@@ -72,10 +79,17 @@ bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& 
          may_be_held(image, {offset.at.topic, offset.at.partition}, offset.leader_epoch);
 }
 
-// Returns null unless the group has an offset in the partition, and its topic is or was a mirror.
-const meta::Topic* mirrored_topic_of(const meta::Image& image, const group::FetchedOffset& offset) {
+bool needs_bounds(const meta::Image& image, const group::FetchedOffset& offset) {
+  return offset.is_followed &&
+         (rises_with_log_start(image, offset) ||
+          needs_promotion_offset(image, {offset.at.topic, offset.at.partition}));
+}
+
+// Returns null unless the group has an offset in the partition, and may have been set back there.
+const meta::Topic* copied_topic_of(const meta::Image& image, const group::FetchedOffset& offset) {
   const meta::Topic* topic = offset.offset >= 0 ? image.topic(offset.at.topic) : nullptr;
-  return topic != nullptr && topic->mirror && image.partition(topic->name, offset.at.partition)
+  return topic != nullptr && may_have_repeats(image, *topic) &&
+                 image.partition(topic->name, offset.at.partition)
              ? topic
              : nullptr;
 }
@@ -88,12 +102,7 @@ bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& im
     return false;
   const meta::Topic& topic = *image.topic(each.at.topic);
   raise_to_log_start(node, asked, topic, bounds.log_start, each);
-  // An empty mirror may start below its first offset for a moment. See continues_at_log_start().
-  if (is_provisional(each) && topic.is_mirror() && image.level() >= base::kLossLevel &&
-      each.offset < first_copied_offset(topic, each.at.partition))
-    each.offset = 0;
-  return is_rewound(each) || is_provisional(each) || each.leader_epoch == kHeldOffsetEpoch ||
-         each.offset > limited;
+  return is_marked_as_earlier(each) || each.offset > limited;
 }
 
 // Sarama compares its offset with the log's start itself. Without members, the client may be a
@@ -103,12 +112,15 @@ bool may_reset_without_fetch(const AskedOffsets& asked, const group::FetchedOffs
   return fetched.has_members || (!asked.require_stable && !is_provisional(offset));
 }
 
-RepeatNotices notices_of(Node& node, const AskedOffsets& asked,
-                         const group::FetchedOffsets& fetched) {
-  return {*node.loss_reports,
-          node.image(),
-          {asked.request.group_id, fetched.has_members, asked.client_id},
-          node.clock.wall_ms()};
+void continue_repeat(Node& node, const AskedOffsets& asked, const meta::Topic& topic,
+                     std::int64_t start, group::FetchedOffset& each) {
+  const GroupRepeat repeat{asked.request.group_id, topic.name, each.at.partition, each.offset,
+                           each.repeat.end};
+  const DeletedPosition position{topic, repeat, each.offset, start};
+  node.links->repeats().report(position);
+  if (!position.continues_at_log_start()) return;
+  each.offset = start;
+  each.leader_epoch = -1;
 }
 
 }  // namespace
@@ -121,51 +133,84 @@ std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffs
   return asked.is_link ? std::string(kProvisionalOffsetMetadata) + own : own;
 }
 
+std::int64_t visible_repeat_end(const AskedOffsets& asked, const group::FetchedOffset& offset) {
+  if (asked.wants_followed) return offset.repeat.end;
+  if (!asked.wants_repeats) return 0;
+  if (is_marked_as_earlier(offset)) return group::Repeat::kUnknownEnd;
+  return offset.offset < offset.repeat.end ? offset.repeat.end : 0;
+}
+
 std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOffsets& asked,
                                                        const group::FetchedOffsets& fetched) {
   std::set<client::TopicPartition> needed;
   if (asked.wants_followed || fetched.error != ErrorCode::kNone) return needed;
   const meta::ImagePtr image = node.image();
-  RepeatNotices notices = notices_of(node, asked, fetched);
   for (const group::FetchedOffset& each : fetched.partitions) {
-    const meta::Topic* topic = mirrored_topic_of(*image, each);
+    const meta::Topic* topic = copied_topic_of(*image, each);
     if (topic == nullptr) continue;
     const client::TopicPartition at{each.at.topic, each.at.partition};
-    const bool is_limited = each.is_followed && (needs_promotion_offset(*image, at) ||
-                                                 rises_with_log_start(*image, each) ||
-                                                 may_be_outdated(*image, *topic, asked));
-    if (is_limited || (asked.request.topics && !each.is_followed && notices.applies_to(*topic)))
+    if (needs_bounds(*image, each) || (asked.request.topics && each.offset < each.repeat.end) ||
+        (each.is_followed && may_be_outdated(*image, *topic, asked, fetched)))
       needed.insert(at);
   }
   return needed;
 }
 
-void limit_to_promotions(Node& node, const AskedOffsets& asked,
-                         const std::set<client::TopicPartition>& looked_up,
-                         const PromotionOffsets& limits, group::FetchedOffsets& fetched) {
+group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
+                                  const std::set<client::TopicPartition>& looked_up,
+                                  const PromotionOffsets& bounds, group::FetchedOffsets& fetched) {
   const meta::ImagePtr image = node.image();
-  RepeatNotices notices = notices_of(node, asked, fetched);
+  group::CommitOffsets repeats{.group_id = asked.request.group_id,
+                               .member_id = std::string(group::kRepeatCommitId),
+                               .reader = asked.reader};
   for (group::FetchedOffset& each : fetched.partitions) {
     const client::TopicPartition at{each.at.topic, each.at.partition};
     if (!looked_up.contains(at)) continue;
-    const meta::Topic* topic = mirrored_topic_of(*image, each);
-    const auto limit = limits.find(at);
-    if (limit == limits.end() || topic == nullptr) {
-      if (each.is_followed || !asked.require_stable) refuse_for_now(asked, each, fetched);
+    const meta::Topic* topic = copied_topic_of(*image, each);
+    if (topic == nullptr ||
+        (!bounds.contains(at) && (needs_bounds(*image, each) || !asked.require_stable))) {
+      refuse_for_now(asked, each, fetched);
       continue;
     }
+    const FollowedBounds known = bounds.contains(at) ? bounds.at(at) : FollowedBounds();
     const bool is_set_back =
-        each.is_followed && (limit_followed(node, asked, *image, limit->second, each) ||
-                             may_be_outdated(*image, *topic, asked));
-    if (!asked.request.topics || (each.is_followed && !is_set_back)) continue;
-    if (!notices.store(*topic, is_set_back)) {
-      refuse_for_now(asked, each, fetched);
-    } else if (const std::int64_t start = limit->second.log_start;
-               may_reset_without_fetch(asked, fetched, each) &&
-               notices.passes(*topic, at.second, base::Offset(each.offset), base::Offset(start))) {
-      each.offset = start;
-      each.leader_epoch = -1;
+        each.is_followed &&
+        (limit_followed(node, asked, *image, known, each) ||
+         (each.offset >= known.log_start && may_be_outdated(*image, *topic, asked, fetched)));
+    // The group cannot have read the records after the promotion.
+    const std::int64_t end =
+        std::min(is_set_back ? group::Repeat::kUnknownEnd : each.repeat.end, known.promotion);
+    if (!asked.request.topics) continue;
+    const group::Repeat stored = each.repeat;
+    each.repeat = stored.with(each.offset, end, asked.reader);
+    // The mark is used only for an overdue offset, which is not stored yet.
+    if (each.repeat != stored) {
+      repeats.partitions.push_back({.at = each.at,
+                                    .topic_id = topic->id,
+                                    .offset = each.offset,
+                                    .metadata = std::string(kProvisionalOffsetMetadata),
+                                    .is_followed = is_provisional(each),
+                                    .repeat_end = end});
     }
+    if (each.offset < std::min(end, known.log_start) &&
+        may_reset_without_fetch(asked, fetched, each))
+      continue_repeat(node, asked, *topic, known.log_start, each);
+  }
+  return repeats;
+}
+
+void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,
+                          group::FetchedOffsets& fetched) {
+  if (!stored) {
+    fetched.error = ErrorCode::kCoordinatorLoadInProgress;
+    return;
+  }
+  std::set<group::TopicPartition> failed;
+  for (const auto& each : std::get<group::OffsetsCommitted>(*stored).partitions) {
+    if (each.error != ErrorCode::kNone) failed.insert(each.at);
+  }
+  for (group::FetchedOffset& each : fetched.partitions) {
+    if (failed.contains(each.at)) refuse_for_now(asked, each, fetched);
   }
 }
 

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "broker/api/groups/group_ask.h"
@@ -26,8 +25,9 @@ struct AskedOffsets {
   bool require_stable = false;
   // A link reads the offsets as they are stored, with their marks, in order to replace them.
   bool wants_followed = false;
-  bool is_link = false;  // The client is another cluster's link, and knows the marks.
-  std::string_view client_id;
+  bool is_link = false;        // The client is another cluster's link, and knows the marks.
+  bool wants_repeats = false;  // Some Kafka clients fail at a tagged field that they do not know.
+  group::ReaderId reader = 0;
 
   bool by_id() const { return version >= kTopicIdSince; }
   const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
@@ -42,12 +42,18 @@ struct AskedOffsets {
 
 // Consumers do not see the link's marks. Another cluster's link does, and passes them on.
 std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffset& offset);
-// Returns the partitions whose bounds limit_to_promotions() needs.
+// Returns how far the group has already read, if that is beyond the offset, and otherwise 0.
+std::int64_t visible_repeat_end(const AskedOffsets& asked, const group::FetchedOffset& offset);
+// Returns the partitions whose bounds apply_bounds() needs.
 std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOffsets& asked,
                                                        const group::FetchedOffsets& fetched);
-void limit_to_promotions(Node& node, const AskedOffsets& asked,
-                         const std::set<client::TopicPartition>& looked_up,
-                         const PromotionOffsets& limits, group::FetchedOffsets& fetched);
+// Moves the offsets into their bounds. Returns the repeats to store before the client gets them.
+group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
+                                  const std::set<client::TopicPartition>& looked_up,
+                                  const PromotionOffsets& bounds, group::FetchedOffsets& fetched);
+// Refuses the offsets whose repeat was not stored.
+void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,
+                          group::FetchedOffsets& fetched);
 
 // Returns the queries about offsets that a link may still copy, or replace.
 std::vector<FirstOffsetQuery> first_offset_queries(const AskedOffsets& asked,

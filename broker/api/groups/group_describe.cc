@@ -1,6 +1,7 @@
 // ListGroups 0-5, DescribeGroups 0-6, DeleteGroups 0-3: many groups, each asked of its coordinator.
 #include <utility>
 
+#include "broker/api/groups/find_repeats.h"
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "broker/api/lookup.h"
@@ -69,9 +70,12 @@ void describe(group::DescribedGroup from, bool with_operations, const Permit& ma
 
 void list_groups(Context& context, const wire::ListGroupsRequest& request,
                  Reply<wire::ListGroupsResponse> reply) {
+  if (!request.moldau_repeat_topics.empty())
+    return find_repeats(context, request, std::move(reply));
   context.node.groups->ask_all(
       nameless_caller(context),
-      {.states = known_words(request.states_filter), .types = known_words(request.types_filter)},
+      group::ListGroups{.states = known_words(request.states_filter),
+                        .types = known_words(request.types_filter)},
       [reply = std::move(reply)](std::vector<GroupAnswer> answers) mutable {
         reply(merged(std::move(answers)));
       });

@@ -5,6 +5,7 @@
 
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
+#include "broker/group/offsets/conditional_commit.h"
 #include "common/wire/msg/offset_commit_request.h"
 #include "common/wire/msg/offset_commit_response.h"
 
@@ -54,7 +55,8 @@ Sorted sort_out(const meta::Image& image, const wire::OffsetCommitRequest& reque
                                          .offset = partition.committed_offset,
                                          .leader_epoch = partition.committed_leader_epoch,
                                          .metadata = partition.committed_metadata.value_or(""),
-                                         .is_followed = partition.moldau_is_followed});
+                                         .is_followed = partition.moldau_is_followed,
+                                         .repeat_end = partition.moldau_repeat_end});
       }
     }
   }
@@ -80,6 +82,8 @@ void offset_commit(Context& context, const wire::OffsetCommitRequest& request,
   commit.generation = request.generation_id_or_member_epoch;
   commit.member_id = request.member_id;
   commit.instance_id = request.group_instance_id;
+  if (!request.member_id.starts_with(group::kConditionalCommitPrefix))
+    commit.reader = group::reader_id_of(context.caller.user(), context.client_id);
   if (request.retention_time_ms >= 0) {
     commit.retention =
         std::chrono::milliseconds(std::min(request.retention_time_ms, kRetentionMsMax));

@@ -10,7 +10,6 @@
 #include "broker/api/groups/copied_offsets.h"
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
-#include "broker/link/core/repeated_records.h"
 #include "broker/link/links.h"
 #include "broker/link/promotion_lookup.h"
 #include "broker/replication/epoch_check.h"
@@ -110,7 +109,8 @@ ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) 
                                         : offset.leader_epoch,
           .metadata = visible_metadata(asked, offset),
           .error_code = offset.error,
-          .moldau_is_followed = asked.wants_followed && offset.is_followed};
+          .moldau_is_followed = asked.wants_followed && offset.is_followed,
+          .moldau_repeat_end = visible_repeat_end(asked, offset)};
 }
 
 // The answers come in the order of to_fetch().
@@ -177,6 +177,12 @@ void put(const Asked& asked, const GroupAnswer& answer, ResponseGroup& to) {
 }
 
 struct Pending : std::enable_shared_from_this<Pending> {
+  struct Limited {
+    Asked asked;
+    GroupAnswer answer;
+    std::set<client::TopicPartition> needed;
+  };
+
   Pending(Context& context, Reply<wire::OffsetFetchResponse> to)
       : node(context.node),
         reactor(context.reactor),
@@ -235,13 +241,25 @@ struct Pending : std::enable_shared_from_this<Pending> {
                   [&](const auto& each) { return !image->partition(each.first, each.second); });
     node.promotions->run(reactor, *image, std::move(needed),
                          [self = shared_from_this()](auto& limits) {
-                           for (auto& [place, group] : std::exchange(self->limited, {})) {
-                             limit_to_promotions(self->node, group.asked, group.needed, limits,
-                                                 std::get<group::FetchedOffsets>(*group.answer));
-                             self->put_or_hold(place, std::move(group.asked), group.answer);
-                           }
-                           self->finish();
+                           self->missing = self->limited.size() + 1;
+                           for (auto& [place, group] : std::exchange(self->limited, {}))
+                             self->on_bounds(place, std::move(group), limits);
+                           self->one_done();
                          });
+  }
+
+  void on_bounds(std::size_t place, Limited each, const PromotionOffsets& bounds) {
+    auto repeats = apply_bounds(node, each.asked, each.needed, bounds,
+                                std::get<group::FetchedOffsets>(*each.answer));
+    auto done = [self = shared_from_this(), place,
+                 each = std::move(each)](const GroupAnswer& stored) mutable {
+      apply_stored_repeats(each.asked, stored, std::get<group::FetchedOffsets>(*each.answer));
+      self->put_or_hold(place, std::move(each.asked), each.answer);
+      self->one_done();
+    };
+    if (repeats.partitions.empty()) return done(group::OffsetsCommitted());
+    const std::string group_id = repeats.group_id;
+    node.groups->ask(group_id, caller, std::move(repeats), std::move(done));
   }
 
   void finish() {
@@ -251,15 +269,9 @@ struct Pending : std::enable_shared_from_this<Pending> {
     });
   }
 
-  struct Limited {
-    Asked asked;
-    GroupAnswer answer;
-    std::set<client::TopicPartition> needed;
-  };
   Node& node;
   Reactor& reactor;
   const GroupCaller caller;
-  std::string client_id;  // Each group's request has a view of it.
   const base::Instant began = reactor.executor.now();
   Reply<wire::OffsetFetchResponse> reply;
   wire::OffsetFetchResponse response;
@@ -328,7 +340,7 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
       context.version >= kBatchSince ? request.groups : std::vector{only_group(request)};
   auto all = std::make_shared<Pending>(context, std::move(reply));
   all->response.groups.resize(groups.size());
-  all->client_id = context.client_id.substr(0, kNoticeClientIdBytesMax);
+  const group::ReaderId reader = group::reader_id_of(context.caller.user(), context.client_id);
   std::map<std::size_t, Asked> asked;
   for (std::size_t i = 0; i < groups.size(); ++i) {
     all->response.groups[i].group_id = groups[i].group_id;
@@ -337,7 +349,8 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
                 .require_stable = request.require_stable,
                 .wants_followed = request.moldau_wants_followed,
                 .is_link = is_link_with_marks(context.use),
-                .client_id = all->client_id};
+                .wants_repeats = context.use.software_name.starts_with("moldau"),
+                .reader = reader};
   }
   all->ask_coordinators(std::move(asked));
 }

@@ -91,7 +91,7 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
       listener_(context.listener),
       may_(context.may),
       is_impostor_(follower_ && !may_.act_as_broker(follower_->id.value())),
-      application_client_id_(application_client_id(context)),
+      application_(follower_ ? std::nullopt : application_of(context)),
       quota_(follower_ || context.node.restoring ? Quota()
                                                  : context.caller.quota(auth::QuotaKind::kFetch)) {
   if (follower_ && !is_impostor_) context.use.replica = true;
@@ -221,6 +221,7 @@ void FetchOperation::read() {
   for (auto& item : items_) {
     item.answer = ReadAnswer();
     item.rewritten.reset();
+    item.awaits_repeats = false;
     if (item.partition == nullptr) {
       item.answer.error = item.error;
       continue;
@@ -236,15 +237,13 @@ void FetchOperation::read() {
     request.nearby = nearby_;
     // @platformatic/kafka sends the current epoch as its last one, but a mirror has no batch in
     // that.
-    if (application_client_id_ && !follower_ && request.last_fetched_epoch &&
+    if (application_ && request.last_fetched_epoch &&
         request.last_fetched_epoch == request.leader_epoch && item.partition->is_mirror())
       request.last_fetched_epoch.reset();
     if (follower_) request.follower->throttled_bytes_max = may_send - throttled_bytes_;
     auto outcome = reader_.read(*item.partition, request, item.answer);
-    if (item.answer.error == ErrorCode::kOffsetOutOfRange && !follower_ &&
-        continues_at_log_start(item)) [[unlikely]] {
-      outcome = read_from_log_start(item, request);
-    }
+    if (item.answer.error == ErrorCode::kOffsetOutOfRange && !follower_) [[unlikely]]
+      outcome = on_out_of_range(item, request);
     if (outcome != tier::TieredReader::Outcome::kAnswered) note_missing_remote();
     if (!item.answer.slice) continue;
     const auto length = static_cast<std::int64_t>(item.answer.slice->bytes.length);
@@ -286,6 +285,7 @@ void FetchOperation::run() {
 }
 
 void FetchOperation::wait_or_finish() {
+  if (!passed_topics_.empty() && !repeats_) return look_up_repeats();
   if (!enough() && reactor_.executor.now() < wait_end()) {
     park();
     if (parked_) return count_wait();
@@ -318,7 +318,7 @@ void FetchOperation::park() {
                                           : std::max(base::Offset(item.target->fetch_offset),
                                                      item.answer.log_start);
     // New records are of no use to a remote read, but the end of the leadership concerns it.
-    if (item.answer.remote) from = base::Offset(INT64_MAX);
+    if (item.answer.remote || item.awaits_repeats) from = base::Offset(INT64_MAX);
     if (follower_
             ? item.partition->await_written(from, watermark_to_pass(item), reactor_.executor,
                                             shared_from_this(), i)

@@ -10,12 +10,15 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "broker/api/handler.h"
 #include "broker/fetch/fetch_session.h"
+#include "broker/group/offsets/repeat.h"
 #include "broker/hosting/partition_table.h"
+#include "broker/link/core/repeated_records.h"
 #include "broker/partition/partition.h"
 #include "broker/tier/read/tiered_reader.h"
 #include "common/base/timer_wheel.h"
@@ -55,9 +58,10 @@ class FetchOperation final : public PartitionListener,
     std::shared_ptr<Partition> partition;
     wire::ErrorCode error = wire::ErrorCode::kNone;  // before any read
     bool waiting = false;
+    bool awaits_repeats = false;  // It gets neither records nor an error.
     ReadAnswer answer;
-    std::unique_ptr<base::Bytes>
-        rewritten;  // These records are sent instead of the answer's slice.
+    // These records are sent instead of the answer's slice.
+    std::unique_ptr<base::Bytes> rewritten;
   };
 
   void resolve(const PartitionTable::Snapshot& table);
@@ -68,8 +72,9 @@ class FetchOperation final : public PartitionListener,
   bool is_overtaken() const;
   // Reads all partitions anew within the limits.
   void read();
-  static std::optional<std::string> application_client_id(const Context& context);
-  bool continues_at_log_start(const Item& item);
+  static std::optional<group::ReaderId> application_of(const Context& context);
+  tier::TieredReader::Outcome on_out_of_range(Item& item, const ReadRequest& request);
+  void look_up_repeats();
   tier::TieredReader::Outcome read_from_log_start(Item& item, ReadRequest request);
   void note_missing_remote();
   bool enough() const;
@@ -106,7 +111,10 @@ class FetchOperation final : public PartitionListener,
   std::string listener_;
   const Permit may_;
   const bool is_impostor_;  // it says that it follows, and is no broker
-  const std::optional<std::string> application_client_id_;
+  const std::optional<group::ReaderId> application_;
+  // The application is below the log's start in these topics. They are looked up only once.
+  std::set<std::string> passed_topics_;
+  std::optional<RepeatSearch> repeats_;
   const Quota quota_;
   bool answered_ = false;
   bool parked_ = false;

@@ -7,7 +7,8 @@
 
 #include "broker/api/records/fetch.h"
 #include "broker/api/records/fetch_position.h"
-#include "broker/link/repeat_notices.h"
+#include "broker/link/links.h"
+#include "broker/link/repeat_lookup.h"
 #include "common/record/builder.h"
 
 namespace broker::api {
@@ -37,27 +38,52 @@ std::optional<base::Bytes> hide_deleted_records(const io::FileSlice& slice, base
 }  // namespace
 
 // Returns nothing for brokers, links, the command line and the gateway, which handle the error
-// without skipping.
-std::optional<std::string> FetchOperation::application_client_id(const Context& context) {
+// without skipping. Brokers send no software name, but applications with such a new Fetch do.
+std::optional<group::ReaderId> FetchOperation::application_of(const Context& context) {
+  constexpr std::int16_t kBrokerVersionMin = 12;
   const std::string& software = context.use.software_name;
   if (software.starts_with("moldau") ||
-      (software == "unknown" && context.client_id.starts_with("broker-")))
+      (software == "unknown" && context.version >= kBrokerVersionMin && context.caller.is_peer()))
     return std::nullopt;
-  return std::string(context.client_id.substr(0, kNoticeClientIdBytesMax));
+  return group::reader_id_of(context.caller.user(), context.client_id);
 }
 
-bool FetchOperation::continues_at_log_start(const Item& item) {
+tier::TieredReader::Outcome FetchOperation::on_out_of_range(Item& item,
+                                                            const ReadRequest& request) {
+  constexpr auto kAnswered = tier::TieredReader::Outcome::kAnswered;
   const meta::ImagePtr image = node_.image();
   const base::Uuid id = item.partition->topic_id();
   const std::int32_t index = item.target->key.partition;
-  const base::Offset from(item.target->fetch_offset);
   const base::Offset start = item.answer.log_start;
-  if (is_in_leading_gap(meta::losses_of(*image, id, index), from, start)) return true;
+  if (is_in_leading_gap(meta::losses_of(*image, id, index), request.from, start))
+    return read_from_log_start(item, request);
   const meta::Topic* topic = image->topic(id);
-  if (!application_client_id_ || topic == nullptr || !topic->mirror) return false;
-  RepeatNotices notices(*node_.loss_reports, image, {.client_id = *application_client_id_},
-                        node_.clock.wall_ms());
-  return notices.passes(*topic, index, from, start);
+  if (!application_ || request.from >= start || topic == nullptr ||
+      !may_have_repeats(*image, *topic))
+    return kAnswered;
+  if (!repeats_) passed_topics_.insert(topic->name);
+  const bool is_known = repeats_ && repeats_->is_complete() && passed_topics_.contains(topic->name);
+  const std::int64_t from = request.from.value();
+  if (const GroupRepeat* repeat = repeats_ ? repeats_->find(topic->name, index, from) : nullptr) {
+    const DeletedPosition position{*topic, *repeat, from, start.value()};
+    if (is_known || position.continues_at_log_start()) node_.links->repeats().report(position);
+    if (position.continues_at_log_start()) return read_from_log_start(item, request);
+  }
+  if (is_known) return kAnswered;
+  const Partition::Bounds bounds = item.partition->bounds();
+  item.awaits_repeats = true;
+  item.answer = {
+      .high_watermark = bounds.visible, .last_stable = bounds.last_stable, .log_start = start};
+  return kAnswered;
+}
+
+void FetchOperation::look_up_repeats() {
+  auto done = [self = shared_from_this()](RepeatSearch found) {
+    self->repeats_ = std::move(found);
+    self->run();
+  };
+  stop_waiting();
+  node_.links->repeats().run(reactor_, passed_topics_, *application_, std::move(done));
 }
 
 tier::TieredReader::Outcome FetchOperation::read_from_log_start(Item& item, ReadRequest request) {

@@ -104,6 +104,7 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
   }
   if (item.rewritten) {
     out.records = wire::Records::of(*item.rewritten);
+    item.partition->traffic.note_fetched(item.rewritten->size());
   } else if (answer.slice) {
     out.records = wire::Records::external(answer.slice->bytes.length,
                                           static_cast<std::uint32_t>(slices.size()));

@@ -34,9 +34,8 @@ bool may_be_held(const meta::Image& image, const NamedPartition& partition,
 void PromotionQuery::add(const meta::Topic& topic, std::int32_t index) {
   constexpr std::int64_t kLatestTimestamp = -1;
   constexpr std::int64_t kEarliestTimestamp = -2;
-  if (!topic.mirror) return;
   const std::int32_t epoch = topic.partitions[static_cast<std::size_t>(index)].leader_epoch.value();
-  const std::int32_t last_copied = topic.mirror->promoted_epoch.value() - 1;
+  const std::int32_t last_copied = topic.mirror ? topic.mirror->promoted_epoch.value() - 1 : epoch;
   epoch_ends.topics.push_back(
       {.topic = topic.name,
        .partitions = {
@@ -45,7 +44,7 @@ void PromotionQuery::add(const meta::Topic& topic, std::int32_t index) {
                                .partitions = {{.partition_index = index,
                                                .current_leader_epoch = epoch,
                                                .timestamp = kEarliestTimestamp}}});
-  if (topic.is_mirror()) {
+  if (!topic.mirror || topic.is_mirror()) {
     mirrors_.emplace(topic.name, index);
     return;
   }

@@ -23,7 +23,7 @@ using NamedPartition = std::pair<std::string, std::int32_t>;
 // A consumer gets an offset that a link has committed only within these bounds.
 struct FollowedBounds {
   std::int64_t log_start = 0;
-  std::int64_t promotion = INT64_MAX;  // A partition that is still a mirror has the default.
+  std::int64_t promotion = INT64_MAX;  // A partition without a promotion has the default.
   friend bool operator==(const FollowedBounds&, const FollowedBounds&) = default;
 };
 using PromotionOffsets = std::map<NamedPartition, FollowedBounds>;
@@ -34,7 +34,7 @@ inline constexpr std::int32_t kHeldOffsetEpoch = -2;
 // the source lacks it, and rises with the log's start. Consumers do not see the metadata.
 inline constexpr std::string_view kRewoundOffsetMetadata = "moldau-rewound";
 // An offset's metadata begins with this if the link cannot copy the source's later offset yet. It
-// rises with the log's start too. See repeated_records.h for the consumers that get it.
+// rises with the log's start too. See group::Repeat for the consumers that get it.
 inline constexpr std::string_view kProvisionalOffsetMetadata = "moldau-provisional";
 
 // Returns whether an offset that a link has committed may lie beyond the promotion, now or after

@@ -1,67 +1,59 @@
-// Keeps the consumers that a link has set back from skipping records. It is pure.
-//
-// Such a consumer starts near the log's start, where retention may pass it. With
-// auto.offset.reset=latest, it would then skip all that its group has never read. So the group's
-// coordinator first stores a notice for the topic, which is an acknowledged loss. While that is in
-// effect, a Fetch below the log's start continues at the start. A Fetch does not name its group, so
-// this applies to all consumers of the topic, or to those with one client ID.
+// Decides what happens to a consumer whose position is deleted while its group repeats records
+// (broker/group/offsets/repeat.h). It is pure.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
-#include <string_view>
+#include <utility>
 
 #include "common/meta/image.h"
 #include "common/meta/tier/loss.h"
+#include "common/wire/msg/list_groups_response.h"
 
 namespace broker {
 
-// Client IDs are cut to this size before they are passed here.
-inline constexpr std::size_t kNoticeClientIdBytesMax = 128;
+using GroupRepeat = wire::ListGroupsResponse::MoldauRepeat;
 
-// Somebody has asked for a group's offset that a link has set back.
-struct RepeatingReader {
-  std::string_view group;
-  // Without members, the client is a consumer that assigns partitions to itself, or only a monitor.
-  // The notice then leaves the other clients alone.
-  bool has_members = false;
-  std::string_view client_id;
-};
-
-// In all of these, `losses` are the topic's of the kind kRepeated, among which are its notices.
-// A reader's notices of one day are equal, and are in effect until the end of the next.
-meta::Loss repeat_notice(const meta::Topic& topic, const RepeatingReader& reader,
-                         std::span<const meta::Loss> losses, base::WallMs now);
-// Returns the time of the latest notice that names the group and is in effect.
-std::optional<base::WallMs> notice_time_of_group(std::string_view group,
-                                                 std::span<const meta::Loss> losses,
-                                                 base::WallMs now);
-// Returns whether a notice for the client is in effect, or a loss of the topic is
-// unacknowledged.
-bool keeps_client(std::string_view client_id, std::span<const meta::Loss> losses, base::WallMs now);
-// Below base::kLossLevel, the other brokers learn nothing of a notice. This loss says so.
-meta::Loss loss_by_unstored_notice(const meta::Topic& topic, const std::string& group);
-
-// A consumer has asked for `from`, which lies below the log's start.
-struct PassedFetch {
-  const meta::Topic& topic;  // It is or was a mirror.
-  std::int32_t partition = 0;
-  base::Offset from;
-  base::Offset log_start;
-  std::span<const meta::Loss> losses;
-  std::string_view client_id;
-  std::string_view group;  // Only OffsetFetch tells it.
-
-  bool continues_at_log_start(base::WallMs now) const;
-  // The consumer does not notice the deleted records, so they are reported instead.
-  bool needs_loss() const;
-  meta::Loss loss() const;
-};
-
+// Only a link or a restore sets a group back.
+bool may_have_repeats(const meta::Image& image, const meta::Topic& topic);
 // Returns where the copy of the partition began, or 0 if it was added after the promotion.
 std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partition);
+
+// Collects one reader's repeats from all group coordinators.
+class RepeatSearch {
+ public:
+  explicit RepeatSearch(const meta::Image& image);
+
+  std::set<base::BrokerId> coordinators() const;
+  void on_response(base::BrokerId coordinator, const wire::ListGroupsResponse& response);
+  bool is_complete() const { return unsearched_.empty(); }
+  // Returns the longest repeat that includes the offset, or null.
+  const GroupRepeat* find(const std::string& topic, std::int32_t partition,
+                          std::int64_t offset) const;
+
+ private:
+  std::size_t shard_count_ = 0;
+  std::map<std::size_t, base::BrokerId> unsearched_;
+  std::multimap<std::pair<std::string, std::int32_t>, GroupRepeat> repeats_;
+};
+
+// A consumer is at `offset`, which lies within the repeat and below the log's start.
+struct DeletedPosition {
+  const meta::Topic& topic;
+  const GroupRepeat& repeat;
+  std::int64_t offset = 0;
+  std::int64_t log_start = 0;
+
+  // If the repeat's end is deleted too, the group has lost its place as it would have without the
+  // repeat, and auto.offset.reset applies.
+  bool continues_at_log_start() const;
+  // Returns nothing if no record is missing, or if the known losses say enough.
+  std::optional<meta::Loss> new_loss(const meta::Image& image,
+                                     std::span<const meta::Loss> unrecorded) const;
+};
 
 }  // namespace broker

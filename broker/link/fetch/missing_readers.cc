@@ -43,7 +43,7 @@ struct ReaderSearch {
     }
   }
 
-  // Members that wait behind a provisional offset will start at the source's.
+  // Members with a provisional offset only repeat the records below the source's.
   io::Task<void> find_waiting(client::Client& local, std::vector<admin::ListedGroup> groups) {
     std::erase_if(groups,
                   [](const auto& each) { return each.state == "Empty" || is_share_group(each); });

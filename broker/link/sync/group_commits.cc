@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/group/offsets/conditional_commit.h"
+#include "broker/group/offsets/repeat.h"
 #include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/share_offsets.h"
 #include "common/admin/requests.h"
@@ -38,6 +39,36 @@ io::Task<void> send_offset_commit(client::Client& local, admin::Message message,
 
 }  // namespace
 
+// A repeat ends at the source's offset, unless the group repeats records there too.
+void GroupSync::Group::find_repeat_ends() {
+  if (!here) return;
+  for (const auto& [partition, theirs] : source.committed) {
+    const auto found = here->committed.find(partition);
+    if (found == here->committed.end()) continue;
+    const client::CommittedOffset& ours = found->second;
+    const std::int64_t end = std::max(theirs.offset, theirs.repeat_end);
+    if (ours.repeat_end == group::Repeat::kUnknownEnd
+            ? end != ours.repeat_end
+            : here->followed.contains(partition) &&
+                  theirs.repeat_end > std::max(ours.offset, ours.repeat_end))
+      repeat_ends[partition] = end;
+  }
+}
+
+std::vector<wire::OffsetCommitRequest> GroupSync::Group::repeat_requests() const {
+  std::vector<wire::OffsetCommitRequest> all;
+  for (const auto& [partition, end] : repeat_ends) {
+    if (all.empty() || all.back().topics.size() == kOffsetsPerCommitMax)
+      all.push_back({.group_id = status.name, .member_id = std::string(group::kRepeatCommitId)});
+    all.back().topics.push_back(
+        {.name = partition.first,
+         .partitions = {{.partition_index = partition.second,
+                         .committed_offset = here->committed.at(partition).offset,
+                         .moldau_repeat_end = end}}});
+  }
+  return all;
+}
+
 std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
   std::vector<wire::OffsetCommitRequest> all;
   std::size_t count = 0;
@@ -61,6 +92,8 @@ std::vector<wire::OffsetCommitRequest> GroupSync::Group::requests() const {
                                         .committed_leader_epoch = each.offset.leader_epoch,
                                         .committed_metadata = each.offset.metadata,
                                         .moldau_is_followed = each.is_own});
+    if (const auto theirs = source.committed.find(each.partition); theirs != source.committed.end())
+      topics.back().partitions.back().moldau_repeat_end = theirs->second.repeat_end;
     group::append_expected_offset(all.back().member_id, each.expected);
     ++count;
     size += each.offset.metadata.size();
@@ -108,12 +141,19 @@ io::Task<void> GroupSync::commit(Pass& pass, std::vector<Group>& groups) {
       senders.push_back(&group);
     }
   }
+  // If one of these fails, a repeat only lasts until the next pass sets its end.
+  for (const Group& group : groups) {
+    for (wire::OffsetCommitRequest& request : group.repeat_requests()) {
+      messages.push_back(admin::message(client::Target::broker_id(group.here->coordinator),
+                                        std::move(request), kOffsetCommitWithEpochs));
+    }
+  }
   client::Client& local = host_.local();
   std::vector<admin::Arrival> arrivals(messages.size());
   for (std::size_t i = 0; i < messages.size(); ++i)
     tasks.push_back(send_offset_commit(local, std::move(messages[i]), i, &arrivals[i]));
   co_await admin::run_all(std::move(tasks));
-  for (std::size_t i = 0; i < arrivals.size(); ++i) {
+  for (std::size_t i = 0; i < senders.size(); ++i) {
     FollowedGroup& status = senders[i]->status;
     const auto response = admin::decode<wire::OffsetCommitResponse>(arrivals[i]);
     if (!response) {

@@ -64,6 +64,7 @@ struct GroupSync::Group {
   const admin::ListedGroup* listed_here = nullptr;
   std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
   std::vector<Commit> commits;       // They are sorted by partition, but removals come last.
+  client::Positions repeat_ends;     // The repeats that are stored here get these ends.
   bool has_failed_commit = false;
   bool has_failed_configs = false;
   bool has_members = false;  // It is followed beside its members here. A takeover leaves it unset.
@@ -93,6 +94,8 @@ struct GroupSync::Group {
   // A promotion waits only for the first offsets of a group that has moved, which may still have
   // members at the source too.
   void report_only_first_offsets();
+  void find_repeat_ends();
+  std::vector<wire::OffsetCommitRequest> repeat_requests() const;
   std::vector<wire::OffsetCommitRequest> requests() const;
   void mark_all_behind() {
     for (const auto& [partition, offset] : source.committed)

@@ -100,12 +100,12 @@ client::Try<GroupOffsets> group_offsets_in(const std::string& group, const Entry
       } else if (each.error_code != wire::ErrorCode::kNone) {
         return std::unexpected(client::refusal("group " + group, each.error_code));
       } else if (each.committed_offset >= 0) {
+        auto& offset = offsets.committed[partition];
+        offset = {each.committed_offset, each.committed_leader_epoch, each.metadata.value_or("")};
         if constexpr (requires { each.moldau_is_followed; }) {
           if (each.moldau_is_followed) offsets.followed.insert(partition);
+          offset.repeat_end = each.moldau_repeat_end;
         }
-        offsets.committed[std::move(partition)] = {.offset = each.committed_offset,
-                                                   .leader_epoch = each.committed_leader_epoch,
-                                                   .metadata = each.metadata.value_or("")};
       }
     }
   }

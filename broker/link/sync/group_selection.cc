@@ -183,6 +183,7 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
   std::erase_if(groups,
                 [](const Group& each) { return each.source.is_empty() && each.gone.empty(); });
   for (Group& group : groups) {
+    group.find_repeat_ends();
     if (group.has_members && group.here) drop_partitions_in_use(*group.here, group.source);
   }
 }

@@ -48,8 +48,7 @@ class LossChanges {
       remove(oldest);
     }
     loss.id = ++last_id_;
-    // A link's notice that a group repeats records needs no operator.
-    loss.is_acknowledged = loss.is_acknowledged && loss.kind == LossKind::kRepeated;
+    loss.is_acknowledged = false;
     write(all_.emplace_back(std::move(loss)));
   }
 

@@ -93,18 +93,6 @@ TEST_F(Losses, AGapIsGivenUpOnlyOnce) {
   EXPECT_EQ(open_count(), 2);
 }
 
-// Goal: a link's notice is no finding, and a broker cannot acknowledge anything else.
-TEST_F(Losses, OnlyANoticeArrivesAcknowledged) {
-  proto::ReportLossesRequest request;
-  request.set_broker_id(1);
-  request.set_broker_epoch(epoch_of(1));
-  for (const LossKind kind : {LossKind::kRepeated, LossKind::kGap})
-    *request.add_losses() = record_of(meta::Loss{.kind = kind, .is_acknowledged = true});
-  EXPECT_EQ(take(report_losses(request, *image)), ErrorCode::kNone);
-  EXPECT_TRUE(list_losses(*image).reply.losses(0).acknowledged());
-  EXPECT_EQ(open_count(), 1);
-}
-
 TEST_F(Losses, ABrokerWithdrawsWhatItHasVerified) {
   report(LossKind::kUnverified, 10, 20);
   report(LossKind::kNotMirrored, 10, 20, 1, 1);

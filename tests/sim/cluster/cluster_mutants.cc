@@ -239,6 +239,7 @@ constexpr Defect kDefects[] = {
     {"share-window-counts-finished", 3, sim::run_product},
     {"link-leaves-moved-groups", 1, sim::run_moved_groups},
     {"link-starts-groups-early", 3, sim::run_moved_groups},
+    {"group-forgets-repeats", 1, sim::run_moved_groups},
     {"link-resets-repeating-consumers", 1, sim::run_moved_groups},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/wire/frame.h"
@@ -31,7 +32,7 @@ class KafkaClient {
     wire::encode_request_header(out, {.api_key = Request::kApiKey,
                                       .api_version = version,
                                       .correlation_id = ++correlation_id_,
-                                      .client_id = host_});
+                                      .client_id = client_id ? *client_id : host_});
     request.encode(out, version);
     if (!wire::end_frame(out, frame)) return broken("request: " + out.error());
     send(out.take(), [this, version, done = std::move(done)](base::BytesView payload,
@@ -57,6 +58,7 @@ class KafkaClient {
   const std::string& host() const { return host_; }
 
   base::Duration patience = std::chrono::seconds(3);
+  std::optional<std::string> client_id;  // The default is the host.
 
  private:
   using Answer = std::function<void(base::BytesView payload, std::int32_t correlation_id)>;

@@ -196,10 +196,13 @@ bool Site::delete_records(const std::string& topic, std::int32_t partition, std:
   return response && response->topics.at(0).partitions.at(0).error_code == wire::ErrorCode::kNone;
 }
 
-std::optional<wire::ErrorCode> Site::fetch(const std::string& topic, std::int64_t offset) {
+std::optional<wire::ErrorCode> Site::fetch(const std::string& topic, std::int64_t offset,
+                                           const std::string& client_id) {
   wire::FetchRequest request;
   request.topics.push_back({.topic = topic, .partitions = {{.fetch_offset = offset}}});
+  admin_.client_id = client_id;
   const auto response = ask<wire::FetchResponse>(leader_of(topic, 0), request, 11);
+  admin_.client_id.reset();
   if (!response) return std::nullopt;
   return response->responses.at(0).partitions.at(0).error_code;
 }

@@ -52,7 +52,8 @@ class Site {
   bool delete_records(const std::string& topic, std::int32_t partition, std::int64_t offset);
   bool elect_uncleanly(const std::string& topic, std::int32_t partition);
   // Fetches partition 0 as a consumer in one attempt, and returns its error.
-  std::optional<wire::ErrorCode> fetch(const std::string& topic, std::int64_t offset);
+  std::optional<wire::ErrorCode> fetch(const std::string& topic, std::int64_t offset,
+                                       const std::string& client_id = "other");
   // Raises the leader epoch of a partition as many elections would. It makes one attempt.
   void raise_leader_epoch(const std::string& topic, std::int32_t by);
   // Calls a method of the controllers or of a broker through MoldauAdmin, as the command line does.

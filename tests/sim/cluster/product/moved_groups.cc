@@ -27,6 +27,9 @@ class MovedConsumer final : public Application {
   MovedConsumer(Context context, client::TopicPartition late)
       : Application(context, "consumer", 200), late_(std::move(late)) {}
 
+  const std::string& client_id() const { return kafka_.options().connection.client_id; }
+
+  bool commits = false;
   std::optional<std::int64_t> first_start;
   std::optional<std::int64_t> start;
 
@@ -45,6 +48,8 @@ class MovedConsumer final : public Application {
     } else {
       start = offsets->at(late_).offset;
       if (!first_start) first_start = start;
+      const client::CommittedOffsets position{{late_, {*first_start}}};
+      if (commits) CO_RETURN_IF_ERROR(co_await member_.commit(position));
     }
     co_return client::Try<void>();
   }
@@ -131,14 +136,30 @@ Step commit_without_end(LedgerProducer& producer) {
   co_return co_await producer.commit_offsets(std::move(committer), std::move(offsets));
 }
 
-// The records that the group has read at the source go, while a slow consumer is still at `start`.
-void pass_consumer(Deployment& run, Region& writable, Region& target, std::int64_t start) {
-  run.await("no records are deleted",
-            [&] { return writable.delete_records(kJobs, 0, kFirstUnread) ? "" : kJobs; });
-  run.await("the consumer is not reported", [&] {
-    const auto error = target.fetch(kJobs, start);
+// The records that the group has read at the source go, while a slow consumer is still at its
+// start.
+void pass_consumer(Deployment& run, Region& writable, Region& target,
+                   const MovedConsumer& consumer) {
+  const std::int64_t start = consumer.first_start.value_or(0);
+  const auto fetch = [&] {
+    const auto error = target.fetch(kJobs, start, consumer.client_id());
     if (error == wire::ErrorCode::kOffsetOutOfRange)
       run.facts.wrong("auto.offset.reset applies to a consumer that the link has set back");
+    return error;
+  };
+  run.await("no records are deleted",
+            [&] { return writable.delete_records(kJobs, 0, kFirstUnread) ? "" : kJobs; });
+  run.start_faults();
+  for (int i = 0; i < 20; ++i) {
+    run.run_for_up_to(500);
+    fetch();
+  }
+  run.heal();
+  run.await("another client gets no error", [&] {
+    return target.fetch(kJobs, kFirstUnread - 1) == wire::ErrorCode::kOffsetOutOfRange ? "" : kJobs;
+  });
+  run.await("the consumer is not reported", [&] {
+    const auto error = fetch();
     const meta::Image& image = target.image();
     const bool is_reported = !meta::losses_of(image, image.topic(kJobs)->id, 0).empty();
     return error == wire::ErrorCode::kNone && is_reported == (start < kFirstUnread) ? "" : kJobs;
@@ -180,6 +201,7 @@ void move_groups(Deployment& run) {
   MovedWorker worker(context);
   run.await_steps(consumer, 2);
   run.await_steps(worker, 10);
+  consumer.commits = run.random.chance(1, 2);
   worker.wants_jobs = run.random.chance(1, 2);
   LedgerProducer producer(run.world, source.kafka, run.ledger, "copier");
   if (!grows && run.random.chance(1, 2))
@@ -196,8 +218,7 @@ void move_groups(Deployment& run) {
               [&] { return target.image().link("old")->first_offsets_since == 0 ? "" : kJobs; });
     run.await("the link is not failed over", [&] { return link.fail_over(); });
   }
-  if (!grows)
-    pass_consumer(run, fails_over ? target : source, target, consumer.first_start.value_or(0));
+  if (!grows) pass_consumer(run, fails_over ? target : source, target, consumer);
   run.insist(source, "abort the transaction", [&](Client&) { return producer.begin(); });
   run.await("the consumer does not get the source's offset", [&] {
     return consumer.start == (grows ? 0 : kFirstUnread) ? "" : consumer.to_string();

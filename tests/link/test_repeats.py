@@ -1,0 +1,97 @@
+"""Retention does not make a group skip records while it repeats others."""
+
+import struct
+from typing import Any
+
+from confluent_kafka import Consumer, KafkaError, TopicPartition
+
+from harness import wire
+from harness.checks import equal
+from harness.link import TIMEOUT, Sites
+from harness.suite import Suite
+from link.clients import READING, Reader, commit, write
+from link.steps import await_caught_up, create_topic, mirror_all, run_tests, two_nodes
+from link.test_groups import await_offset
+from link.test_retention import losses
+
+
+def fetch_offset_once(node: Any) -> tuple[int, int]:
+    """Returns the offset and the partition's error from OffsetFetch 3, which is all that aiokafka reads."""
+    partitions = wire.array([wire.string("orders") + wire.array([struct.pack(">i", 0)])])
+    with wire.Connection(node) as connection:
+        answer = connection.ask(9, 3, wire.string("billing") + partitions)
+    offset, _, error = struct.unpack_from(">qhh", answer, 4 + len(partitions))
+    return offset, error
+
+
+def first_from(node: Any, position: int, client_id: str = "wire") -> int | str:
+    """Returns the first offset that a consumer gets, or "reset" if its auto.offset.reset applies."""
+    consumer = Consumer({**READING, "bootstrap.servers": node.bootstrap, "group.id": "unused", "client.id": client_id,
+                         "auto.offset.reset": "error", "enable.auto.commit": False})
+    consumer.assign([TopicPartition("orders", 0, position)])
+    message, = consumer.consume(1, TIMEOUT)
+    consumer.close()
+    return "reset" if "out of range" in str(message.error()) else message.offset()
+
+
+def delete_before(sites: Sites, node: Any, offset: int) -> None:
+    sites.commands(node.bootstrap).run("topic", "delete-records", "orders", "--before", str(offset), "--yes")
+
+
+def pass_a_group_that_was_set_back(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    equal(fetch_offset_once(target), (-1, KafkaError.NOT_COORDINATOR), "the answer without a coordinator")
+    for topic in "orders", "results":
+        create_topic(sites, a, topic, 1)
+        write(a, [topic], 20)
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("promote", "--topics", "results", "--yes")
+    write(a, ["results"], 1)  # No mirror gets this record, so it holds the offset back.
+    commit(a, "billing", "orders", [15])
+    await_offset(b, "billing", 0)
+    equal(fetch_offset_once(target), (0, 0), "the held offset")
+    equal(losses(sites, b), [], "the losses before retention")
+    link.run("failover", "--yes")
+    target.restart()
+    delete_before(sites, target, 10)
+    equal((first_from(target, 3), first_from(target, 3, "other")), (10, "reset"), "the starts of two clients")
+    loss, = link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "repeated"])
+    equal((loss["application"], loss["start_offset"], loss["end_offset"]), ("billing", 3, 10), "the loss")
+    commit(b, "billing", "orders", [4])
+    equal(Reader("billing", b, ["orders"], continues=True).start().stop_after(10)[0].offset, 10, "a member's start")
+    equal(first_from(target, 3), "reset", "the start after the group has caught up")
+
+
+def move_on_to_a_third_cluster(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 20)
+    commit(a, "billing", "orders", [2])
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("pause")
+    equal(fetch_offset_once(target), (2, 0), "the offset during the pause")
+    commit(a, "billing", "orders", [15])
+    link.run("resume")
+    link.run("promote", "--yes")
+    link.run("delete", "--yes")
+    commit(b, "billing", "orders", [3])  # The consumer has not seen that the link has raised the offset.
+    third = sites.new_moldau()
+    third.start()
+    further = mirror_all(sites, b, third.bootstrap)
+    await_caught_up(further)
+    further.run("promote", "--yes")
+    equal(fetch_offset_once(third), (3, 0), "the offset in the third cluster")
+    delete_before(sites, third, 15)
+    equal(first_from(third, 3), 15, "the start while the first cluster's offset exists")
+    delete_before(sites, third, 16)
+    equal(first_from(third, 3), "reset", "the start after that is deleted")
+
+
+def run_repeats(suite: Suite, sites: Sites) -> None:
+    run_tests(suite, sites, {
+        "repeats: retention does not send a repeating group to the end": pass_a_group_that_was_set_back,
+        "repeats: a group keeps its place in a third cluster": move_on_to_a_third_cluster}, long=True)
