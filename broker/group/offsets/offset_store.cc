@@ -58,6 +58,17 @@ void OffsetStore::put(const std::string& group_id, std::optional<base::ProducerI
   }
 }
 
+void OffsetStore::set_repeat(const std::string& group_id, const TopicPartition& at,
+                             const Repeat& repeat) {
+  groups_.at(group_id).committed.at(at.topic).at(at.partition).repeat = repeat;
+  for (auto& [producer, groups] : pending_) {
+    const auto own = groups.find(group_id);
+    if (own == groups.end() || !own->second.contains(at)) continue;
+    CommittedOffset& value = own->second.at(at);
+    value.repeat = value.offset < repeat.end ? repeat : Repeat();
+  }
+}
+
 std::vector<std::string> OffsetStore::end_transaction(base::ProducerId producer, bool commit) {
   std::vector<std::string> group_ids;
   auto ended = pending_.extract(producer);

@@ -63,6 +63,9 @@ class OffsetStore {
   // Moves the offsets into the store. With a producer, they count once its transaction commits.
   void put(const std::string& group_id, std::optional<base::ProducerId> producer,
            std::span<Commit> commits);
+  // Changes the repeat of a committed offset, and of those that open transactions have below its
+  // end.
+  void set_repeat(const std::string& group_id, const TopicPartition& at, const Repeat& repeat);
   // Returns the groups that the transaction had offsets for.
   std::vector<std::string> end_transaction(base::ProducerId producer, bool commit);
   // Erases the partition's committed and pending offsets. Returns whether there were any.

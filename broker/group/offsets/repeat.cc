@@ -37,9 +37,8 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
     const bool may_create = each.is_followed && has_room &&
                             each.metadata.size() <= kLinkMarkBytesMax &&
                             offsets.committed_count + changed.size() < kOffsetsPerGroupMax;
-    // The record would win over the earlier one of an open transaction.
-    if (offsets.unstable.contains(each.at) || (stored == nullptr && !may_create) ||
-        has_too_many_id_bytes(request)) {
+    const bool is_unstable = offsets.unstable.contains(each.at);
+    if ((stored == nullptr && (!may_create || is_unstable)) || has_too_many_id_bytes(request)) {
       error = ErrorCode::kUnknownMemberId;
       continue;
     }
@@ -50,7 +49,12 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
                                                                 .commit_ms = turn.wall_ms,
                                                                 .topic_id = each.topic_id};
     value.repeat = value.repeat.with(each.offset, each.repeat_end, request.reader);
-    if (stored == nullptr || value != *stored) changed[each.at] = std::move(value);
+    if (is_unstable) {
+      // A record would win over the open transaction's, so the group's next commit writes this.
+      store_.set_repeat(request.group_id, each.at, value.repeat);
+    } else if (stored == nullptr || value != *stored) {
+      changed[each.at] = std::move(value);
+    }
   }
   if (!changed.empty()) {
     std::vector<Record> records;

@@ -86,17 +86,19 @@ TEST_F(Repeats, CreateOnlyAnOffsetThatALinkMayReplace) {
 }
 
 // Goal: a transaction keeps the repeat, and a change of the repeat does not undo its offset.
-TEST_F(Repeats, WaitForAnOpenTransaction) {
+TEST_F(Repeats, ChangeBesideAnOpenTransaction) {
   const Producer producer{base::ProducerId(7), base::ProducerEpoch(0)};
   commit(commit_one("g", 10));
   commit(repeat(10, 50));
   CommitOffsets pending = commit_one("g", 20);
   pending.producer = producer;
   commit(pending);
-  EXPECT_EQ(commit(repeat(10, 60)), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(commit(repeat(10, 60, 8)), ErrorCode::kNone);
   bench.ask<TransactionEnded>(EndTransaction{producer, {.commit = true}}, 0);
   EXPECT_EQ(offsets().at(0).offset, 20);
-  EXPECT_EQ(end_for(), 50);
+  commit(commit_one("g", 21));
+  bench.restart();
+  EXPECT_EQ(offsets().at(0).repeat, (Repeat{10, 60, {kReader, 8}}));
 }
 
 }  // namespace
