@@ -136,7 +136,7 @@ std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffs
 std::int64_t visible_repeat_end(const AskedOffsets& asked, const group::FetchedOffset& offset) {
   if (asked.wants_followed) return offset.repeat.end;
   if (!asked.wants_repeats) return 0;
-  if (is_marked_as_earlier(offset)) return group::Repeat::kUnknownEnd;
+  if (is_marked_as_earlier(offset) && offset.repeat.end == 0) return group::Repeat::kUnknownEnd;
   return offset.offset < offset.repeat.end ? offset.repeat.end : 0;
 }
 
@@ -149,7 +149,9 @@ std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOf
     const meta::Topic* topic = copied_topic_of(*image, each);
     if (topic == nullptr) continue;
     const client::TopicPartition at{each.at.topic, each.at.partition};
-    if (needs_bounds(*image, each) || (asked.request.topics && each.offset < each.repeat.end) ||
+    const bool lacks_end = each.repeat.end == group::Repeat::kUnknownEnd && !topic->is_mirror();
+    if (needs_bounds(*image, each) || lacks_end ||
+        (asked.request.topics && each.offset < each.repeat.end) ||
         (each.is_followed && may_be_outdated(*image, *topic, asked, fetched)))
       needed.insert(at);
   }
@@ -177,11 +179,11 @@ group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
         each.is_followed &&
         (limit_followed(node, asked, *image, known, each) ||
          (each.offset >= known.log_start && may_be_outdated(*image, *topic, asked, fetched)));
-    // The group cannot have read the records after the promotion.
-    const std::int64_t end =
-        std::min(is_set_back ? group::Repeat::kUnknownEnd : each.repeat.end, known.promotion);
-    if (!asked.request.topics) continue;
     const group::Repeat stored = each.repeat;
+    const std::int64_t end = each.repeat.end =
+        std::max(limited_repeat_end(stored.end, known),
+                 is_set_back ? limited_repeat_end(group::Repeat::kUnknownEnd, known) : 0);
+    if (!asked.request.topics) continue;
     each.repeat = stored.with(each.offset, end, asked.reader);
     // The mark is used only for an overdue offset, which is not stored yet.
     if (each.repeat != stored) {

@@ -18,6 +18,11 @@ std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partitio
   return index < topic.mirror->first_offsets.size() ? topic.mirror->first_offsets[index] : 0;
 }
 
+std::int64_t limited_repeat_end(std::int64_t end, const FollowedBounds& bounds) {
+  const bool is_deleted = end == INT64_MAX && bounds.promotion <= bounds.log_start;
+  return is_deleted ? bounds.log_start - 1 : std::min(end, bounds.promotion);
+}
+
 RepeatSearch::RepeatSearch(const meta::Image& image) {
   const meta::Topic* offsets = image.topic(meta::kCoordinatorTopics[0]);
   if (offsets == nullptr) return;
@@ -73,14 +78,14 @@ std::optional<meta::Loss> DeletedPosition::new_loss(const meta::Image& image,
       .end = base::Offset(log_start),
       .application = repeat.group_id,
       .message =
-          std::string(
-              "These records, and perhaps others of the topic, were deleted while the group was "
-              "repeating them. ") +
-          (continues_at_log_start()
-               ? "It goes on at the first record that is left. Check that their results exist."
-               : "The offset that it had before is deleted too, so its auto.offset.reset applies. "
-                 "Check "
-                 "where it is, and move it with `moldau group seek`.")};
+          continues_at_log_start()
+              ? "These records, and perhaps others of the topic, were deleted while the group may "
+                "have been repeating them. It goes on at the first record that is left, as do "
+                "other repeating groups with its client ID. Check that the results of these "
+                "records exist."
+              : "These records, and perhaps others of the topic, were deleted before the group had "
+                "committed them. The offset that it had before its move or restore is deleted too, "
+                "so its auto.offset.reset applies. Check where it is."};
   int count = 0;
   const auto see = [&](const meta::Loss& each) {
     if (!each.is_acknowledged && each.topic_id == topic.id && each.message == loss.message)

@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/link/core/promotion_query.h"
 #include "common/meta/image.h"
 #include "common/meta/tier/loss.h"
 #include "common/wire/msg/list_groups_response.h"
@@ -22,6 +23,9 @@ using GroupRepeat = wire::ListGroupsResponse::MoldauRepeat;
 bool may_have_repeats(const meta::Image& image, const meta::Topic& topic);
 // Returns where the copy of the partition began, or 0 if it was added after the promotion.
 std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partition);
+// A group cannot have read the records after the promotion at the source. Once the copied records
+// are deleted, a leader tells the log's start as the promotion, and an unknown end lies below that.
+std::int64_t limited_repeat_end(std::int64_t end, const FollowedBounds& bounds);
 
 // Collects one reader's repeats from all group coordinators.
 class RepeatSearch {

@@ -34,6 +34,13 @@ TEST_F(LinkRepeatedRecords, AConsumerGoesOnWhileTheEndOfItsRepeatExists) {
   EXPECT_FALSE(below(51).continues_at_log_start());
 }
 
+TEST_F(LinkRepeatedRecords, ARepeatEndsWithTheCopiedRecords) {
+  EXPECT_EQ(limited_repeat_end(INT64_MAX, {30}), INT64_MAX);
+  EXPECT_EQ(limited_repeat_end(INT64_MAX, {30, 50}), 50);
+  EXPECT_EQ(limited_repeat_end(50, {50, 50}), 50);
+  EXPECT_LT(limited_repeat_end(INT64_MAX, {70, 70}), 70);
+}
+
 TEST_F(LinkRepeatedRecords, EachGroupGetsOneLossOfEachOutcome) {
   EXPECT_FALSE(below(20).new_loss(*image, {}));
   std::vector losses{below(30).new_loss(*image, {}).value_or(meta::Loss())};
