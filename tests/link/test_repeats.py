@@ -91,7 +91,27 @@ def move_on_to_a_third_cluster(sites: Sites) -> None:
     equal(first_from(third, 3), "reset", "the start after that is deleted")
 
 
+def fail_over_with_old_offsets(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 20)
+    for group in "billing", "early":
+        commit(a, group, "orders", [2])
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    source.stop()
+    commit(b, "early", "orders", [3])
+    link.run("failover", "--yes")
+    equal(fetch_offset_once(target), (2, 0), "the offset after the failover")
+    write(b, ["orders"], 20)
+    for start, wanted in (10, 10), (30, "reset"):
+        delete_before(sites, target, start)
+        equal([first_from(target, 3, each) for each in ("wire", "rdkafka")], [wanted] * 2, f"the starts below {start}")
+
+
 def run_repeats(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "repeats: retention does not send a repeating group to the end": pass_a_group_that_was_set_back,
+        "repeats: after a failover, they end with the copied records": fail_over_with_old_offsets,
         "repeats: a group keeps its place in a third cluster": move_on_to_a_third_cluster}, long=True)

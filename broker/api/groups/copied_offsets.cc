@@ -6,7 +6,6 @@
 #include "broker/link/links.h"
 #include "broker/link/repeat_lookup.h"
 #include "broker/membership/loss_reports.h"
-#include "common/meta/link_pattern.h"
 
 namespace broker::api {
 namespace {
@@ -59,14 +58,14 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
            "produce the missing input again. If nobody uses the group, delete it."});
 }
 
-// The link may not have seen the group's last commits at the source, as during a pause or an
-// outage. Most monitors ask without members and without requiring stable offsets.
+// Most monitors ask without members and without requiring stable offsets, and should cause no
+// write. A consumer that asks like them begins its repeat with its first commit.
 bool may_be_outdated(const meta::Image& image, const meta::Topic& topic, const AskedOffsets& asked,
                      const group::FetchedOffsets& fetched) {
   const meta::Link* link = topic.is_mirror() ? image.link(topic.mirror->link) : nullptr;
   return link != nullptr && asked.request.topics &&
          (link->paused || fetched.has_members || asked.require_stable) &&
-         meta::follows_group(*link, asked.request.group_id);
+         may_lack_commits(image, topic, asked.request.group_id);
 }
 
 bool is_marked_as_earlier(const group::FetchedOffset& offset) {
@@ -94,15 +93,15 @@ const meta::Topic* copied_topic_of(const meta::Image& image, const group::Fetche
              : nullptr;
 }
 
-// Returns whether the link has set the offset back.
+// Returns whether the offset may be below the group's at the source.
 bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& image,
                     const FollowedBounds& bounds, group::FetchedOffset& each) {
-  const std::int64_t limited = each.offset = std::min(each.offset, bounds.promotion);
+  each.offset = std::min(each.offset, bounds.promotion);
   if ((!asked.require_stable && !asked.request.topics) || !rises_with_log_start(image, each))
     return false;
   const meta::Topic& topic = *image.topic(each.at.topic);
   raise_to_log_start(node, asked, topic, bounds.log_start, each);
-  return is_marked_as_earlier(each) || each.offset > limited;
+  return is_marked_as_earlier(each) || each.offset >= bounds.log_start;
 }
 
 // Sarama compares its offset with the log's start itself. Without members, the client may be a

@@ -6,6 +6,7 @@
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "broker/group/offsets/conditional_commit.h"
+#include "broker/link/core/repeated_records.h"
 #include "common/wire/msg/offset_commit_request.h"
 #include "common/wire/msg/offset_commit_response.h"
 
@@ -36,6 +37,7 @@ Sorted sort_out(const meta::Image& image, const wire::OffsetCommitRequest& reque
   const bool by_id = version >= kTopicIdSince;
   for (const auto& topic : request.topics) {
     const meta::Topic* known = by_id ? image.topic(topic.topic_id) : image.topic(topic.name);
+    const bool may_lack = known != nullptr && may_lack_commits(image, *known, request.group_id);
     auto& out_topic = out.response.topics.emplace_back();
     out_topic.name = topic.name;
     out_topic.topic_id = topic.topic_id;
@@ -56,7 +58,8 @@ Sorted sort_out(const meta::Image& image, const wire::OffsetCommitRequest& reque
                                          .leader_epoch = partition.committed_leader_epoch,
                                          .metadata = partition.committed_metadata.value_or(""),
                                          .is_followed = partition.moldau_is_followed,
-                                         .repeat_end = partition.moldau_repeat_end});
+                                         .repeat_end = partition.moldau_repeat_end,
+                                         .may_lack_commits = may_lack});
       }
     }
   }

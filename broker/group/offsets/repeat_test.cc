@@ -57,6 +57,19 @@ TEST_F(Repeats, OutlastTheCommitOfALink) {
   EXPECT_EQ(end_for(), 50);
 }
 
+TEST_F(Repeats, BeginWithTheFirstCommitAfterAnOffsetThatMayBeOutdated) {
+  for (const bool may_lack_commits : {false, true}) {
+    CommitOffsets request = commit_one("g", 10);
+    request.partitions[0].is_followed = true;
+    commit(request);
+    request.reader = kReader;
+    request.partitions[0].is_followed = false;
+    request.partitions[0].may_lack_commits = may_lack_commits;
+    commit(request);
+    EXPECT_EQ(end_for(), may_lack_commits ? Repeat::kUnknownEnd : 0);
+  }
+}
+
 TEST_F(Repeats, EndIfTheSourceHadTheSameOffset) {
   commit(commit_one("g", 10));
   commit(repeat(10, Repeat::kUnknownEnd));

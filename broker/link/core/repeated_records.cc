@@ -4,12 +4,21 @@
 #include <cstddef>
 
 #include "common/base/mutant.h"
+#include "common/meta/link_pattern.h"
 #include "common/meta/tier/bucket.h"
 
 namespace broker {
 
 bool may_have_repeats(const meta::Image& image, const meta::Topic& topic) {
   return topic.mirror || (image.bucket() != nullptr && image.bucket()->restored_ms != 0);
+}
+
+bool may_lack_commits(const meta::Image& image, const meta::Topic& topic,
+                      const std::string& group) {
+  if (!topic.mirror) return false;
+  if (!topic.is_mirror()) return topic.mirror->state == meta::MirrorState::kFailedOver;
+  const meta::Link* link = image.link(topic.mirror->link);
+  return link != nullptr && meta::follows_group(*link, group);
 }
 
 std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partition) {

@@ -21,6 +21,8 @@ using GroupRepeat = wire::ListGroupsResponse::MoldauRepeat;
 
 // Only a link or a restore sets a group back.
 bool may_have_repeats(const meta::Image& image, const meta::Topic& topic);
+// Returns whether the link may not have seen the group's last commits at the source.
+bool may_lack_commits(const meta::Image& image, const meta::Topic& topic, const std::string& group);
 // Returns where the copy of the partition began, or 0 if it was added after the promotion.
 std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partition);
 // A group cannot have read the records after the promotion at the source. Once the copied records
