@@ -58,12 +58,17 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
            "produce the missing input again. If nobody uses the group, delete it."});
 }
 
+bool may_consume(const AskedOffsets& asked, const meta::Topic& topic) {
+  return asked.request.topics && asked.caller->permissions().allows(
+                                     auth::Operation::kRead, auth::Resource::kTopic, topic.name);
+}
+
 // Most monitors ask without members and without requiring stable offsets, and should cause no
 // write. A consumer that asks like them begins its repeat with its first commit.
 bool may_be_outdated(const meta::Image& image, const meta::Topic& topic, const AskedOffsets& asked,
                      const group::FetchedOffsets& fetched) {
   const meta::Link* link = topic.is_mirror() ? image.link(topic.mirror->link) : nullptr;
-  return link != nullptr && asked.request.topics &&
+  return link != nullptr && may_consume(asked, topic) &&
          (link->paused || fetched.has_members || asked.require_stable) &&
          may_lack_commits(image, topic, asked.request.group_id);
 }
@@ -182,7 +187,7 @@ group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
     const std::int64_t end = each.repeat.end =
         std::max(limited_repeat_end(stored.end, known),
                  is_set_back ? limited_repeat_end(group::Repeat::kUnknownEnd, known) : 0);
-    if (!asked.request.topics) continue;
+    if (!may_consume(asked, *topic)) continue;
     each.repeat = stored.with(each.offset, end, asked.reader);
     // The mark is used only for an overdue offset, which is not stored yet.
     if (each.repeat != stored) {

@@ -28,6 +28,7 @@ struct AskedOffsets {
   bool is_link = false;        // The client is another cluster's link, and knows the marks.
   bool wants_repeats = false;  // Some Kafka clients fail at a tagged field that they do not know.
   group::ReaderId reader = 0;
+  const Caller* caller = nullptr;  // It is valid while the reply is pending.
 
   bool by_id() const { return version >= kTopicIdSince; }
   const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {

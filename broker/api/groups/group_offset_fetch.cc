@@ -350,7 +350,8 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
                 .wants_followed = request.moldau_wants_followed,
                 .is_link = is_link_with_marks(context.use),
                 .wants_repeats = context.use.software_name.starts_with("moldau"),
-                .reader = reader};
+                .reader = reader,
+                .caller = &context.caller};
   }
   all->ask_coordinators(std::move(asked));
 }
