@@ -140,7 +140,7 @@ std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffs
 std::int64_t visible_repeat_end(const AskedOffsets& asked, const group::FetchedOffset& offset) {
   if (asked.wants_followed) return offset.repeat.end;
   if (!asked.wants_repeats) return 0;
-  if (is_marked_as_earlier(offset) && offset.repeat.end == 0) return group::Repeat::kUnknownEnd;
+  if (is_marked_as_earlier(offset)) return group::Repeat::kUnknownEnd;
   return offset.offset < offset.repeat.end ? offset.repeat.end : 0;
 }
 
