@@ -189,13 +189,13 @@ group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
                  is_set_back ? limited_repeat_end(group::Repeat::kUnknownEnd, known) : 0);
     if (!may_consume(asked, *topic)) continue;
     each.repeat = stored.with(each.offset, end, asked.reader);
-    // The mark is used only for an overdue offset, which is not stored yet.
+    // The metadata is used only for an overdue offset, which is not stored yet.
     if (each.repeat != stored) {
       repeats.partitions.push_back({.at = each.at,
                                     .topic_id = topic->id,
                                     .offset = each.offset,
                                     .metadata = std::string(kProvisionalOffsetMetadata),
-                                    .is_followed = is_provisional(each),
+                                    .is_followed = is_marked_as_earlier(each),
                                     .repeat_end = end});
     }
     if (each.offset < std::min(end, known.log_start) &&
@@ -207,16 +207,12 @@ group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
 
 void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,
                           group::FetchedOffsets& fetched) {
-  if (!stored) {
-    fetched.error = ErrorCode::kCoordinatorLoadInProgress;
+  const auto succeeded = [](const auto& each) { return each.error == ErrorCode::kNone; };
+  if (stored &&
+      std::ranges::all_of(std::get<group::OffsetsCommitted>(*stored).partitions, succeeded))
     return;
-  }
-  std::set<group::TopicPartition> failed;
-  for (const auto& each : std::get<group::OffsetsCommitted>(*stored).partitions) {
-    if (each.error != ErrorCode::kNone) failed.insert(each.at);
-  }
   for (group::FetchedOffset& each : fetched.partitions) {
-    if (failed.contains(each.at)) refuse_for_now(asked, each, fetched);
+    if (is_marked_as_earlier(each)) refuse_for_now(asked, each, fetched);
   }
 }
 

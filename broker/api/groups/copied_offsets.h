@@ -52,7 +52,8 @@ std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOf
 group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
                                   const std::set<client::TopicPartition>& looked_up,
                                   const PromotionOffsets& bounds, group::FetchedOffsets& fetched);
-// Refuses the offsets whose repeat was not stored.
+// If that has failed, it refuses the offsets that the link has set back. The others get their
+// repeat with the consumer's first commit.
 void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,
                           group::FetchedOffsets& fetched);
 
