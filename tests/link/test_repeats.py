@@ -101,7 +101,7 @@ def fail_over_with_old_offsets(sites: Sites) -> None:
     link = mirror_all(sites, a, b)
     await_caught_up(link)
     source.stop()
-    commit(b, "early", "orders", [3])
+    commit(b, "early", "orders", [1])
     link.run("failover", "--yes")
     equal(fetch_offset_once(target), (2, 0), "the offset after the failover")
     write(b, ["orders"], 20)

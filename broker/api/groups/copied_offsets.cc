@@ -63,14 +63,9 @@ bool may_consume(const AskedOffsets& asked, const meta::Topic& topic) {
                                      auth::Operation::kRead, auth::Resource::kTopic, topic.name);
 }
 
-// Most monitors ask without members and without requiring stable offsets, and should cause no
-// write. A consumer that asks like them begins its repeat with its first commit.
-bool may_be_outdated(const meta::Image& image, const meta::Topic& topic, const AskedOffsets& asked,
-                     const group::FetchedOffsets& fetched) {
-  const meta::Link* link = topic.is_mirror() ? image.link(topic.mirror->link) : nullptr;
-  return link != nullptr && may_consume(asked, topic) &&
-         (link->paused || fetched.has_members || asked.require_stable) &&
-         may_lack_commits(image, topic, asked.request.group_id);
+bool may_be_outdated(const meta::Image& image, const meta::Topic& topic,
+                     const AskedOffsets& asked) {
+  return may_consume(asked, topic) && may_lack_commits(image, topic, asked.request.group_id);
 }
 
 bool is_marked_as_earlier(const group::FetchedOffset& offset) {
@@ -110,10 +105,10 @@ bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& im
 }
 
 // Sarama compares its offset with the log's start itself. Without members, the client may be a
-// monitor, for which a provisional offset that the link is about to raise must not cause a loss.
+// monitor, for which an offset that the link is about to raise must not cause a loss.
 bool may_reset_without_fetch(const AskedOffsets& asked, const group::FetchedOffsets& fetched,
                              const group::FetchedOffset& offset) {
-  return fetched.has_members || (!asked.require_stable && !is_provisional(offset));
+  return fetched.has_members || (!asked.require_stable && !offset.is_followed);
 }
 
 void continue_repeat(Node& node, const AskedOffsets& asked, const meta::Topic& topic,
@@ -156,7 +151,7 @@ std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOf
     const bool lacks_end = each.repeat.end == group::Repeat::kUnknownEnd && !topic->is_mirror();
     if (needs_bounds(*image, each) || lacks_end ||
         (asked.request.topics && each.offset < each.repeat.end) ||
-        (each.is_followed && may_be_outdated(*image, *topic, asked, fetched)))
+        (each.is_followed && may_be_outdated(*image, *topic, asked)))
       needed.insert(at);
   }
   return needed;
@@ -174,7 +169,8 @@ group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
     if (!looked_up.contains(at)) continue;
     const meta::Topic* topic = copied_topic_of(*image, each);
     if (topic == nullptr ||
-        (!bounds.contains(at) && (needs_bounds(*image, each) || !asked.require_stable))) {
+        (!bounds.contains(at) &&
+         (needs_bounds(*image, each) || (!asked.require_stable && !each.is_followed)))) {
       refuse_for_now(asked, each, fetched);
       continue;
     }
@@ -182,7 +178,7 @@ group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
     const bool is_set_back =
         each.is_followed &&
         (limit_followed(node, asked, *image, known, each) ||
-         (each.offset >= known.log_start && may_be_outdated(*image, *topic, asked, fetched)));
+         (each.offset >= known.log_start && may_be_outdated(*image, *topic, asked)));
     const group::Repeat stored = each.repeat;
     const std::int64_t end = each.repeat.end =
         std::max(limited_repeat_end(stored.end, known),

@@ -63,6 +63,7 @@ TEST_F(Repeats, BeginWithTheFirstCommitAfterAnOffsetThatMayBeOutdated) {
     request.partitions[0].is_followed = true;
     commit(request);
     request.reader = kReader;
+    request.partitions[0].offset = 5;
     request.partitions[0].is_followed = false;
     request.partitions[0].may_lack_commits = may_lack_commits;
     commit(request);
