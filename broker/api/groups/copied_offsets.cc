@@ -63,9 +63,12 @@ bool may_consume(const AskedOffsets& asked, const meta::Topic& topic) {
                                      auth::Operation::kRead, auth::Resource::kTopic, topic.name);
 }
 
-bool may_be_outdated(const meta::Image& image, const meta::Topic& topic,
-                     const AskedOffsets& asked) {
-  return may_consume(asked, topic) && may_lack_commits(image, topic, asked.request.group_id);
+// Without members, the client is usually a monitor of a standby, whose offsets are up to date.
+bool may_be_outdated(const meta::Image& image, const meta::Topic& topic, const AskedOffsets& asked,
+                     const group::FetchedOffsets& fetched) {
+  return topic.is_mirror() && may_consume(asked, topic) &&
+         may_lack_commits(image, topic, asked.request.group_id) &&
+         (fetched.has_members || image.link(topic.mirror->link)->paused);
 }
 
 bool is_marked_as_earlier(const group::FetchedOffset& offset) {
@@ -151,7 +154,7 @@ std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOf
     const bool lacks_end = each.repeat.end == group::Repeat::kUnknownEnd && !topic->is_mirror();
     if (needs_bounds(*image, each) || lacks_end ||
         (asked.request.topics && each.offset < each.repeat.end) ||
-        (each.is_followed && may_be_outdated(*image, *topic, asked)))
+        (each.is_followed && may_be_outdated(*image, *topic, asked, fetched)))
       needed.insert(at);
   }
   return needed;
@@ -178,7 +181,7 @@ group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
     const bool is_set_back =
         each.is_followed &&
         (limit_followed(node, asked, *image, known, each) ||
-         (each.offset >= known.log_start && may_be_outdated(*image, *topic, asked)));
+         (each.offset >= known.log_start && may_be_outdated(*image, *topic, asked, fetched)));
     const group::Repeat stored = each.repeat;
     const std::int64_t end = each.repeat.end =
         std::max(limited_repeat_end(stored.end, known),

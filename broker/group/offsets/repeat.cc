@@ -16,11 +16,11 @@ Repeat OffsetRules::repeat_after(const CommitOffsets& request,
   const CommittedOffset* stored =
       store_.of(request.group_id).find(partition.at, partition.topic_id);
   const Repeat before = stored != nullptr ? stored->repeat : Repeat();
-  // A consumer that lists all offsets of its group is known only by its first commit. The marks of
+  // OffsetFetch cannot tell every consumer from a monitor, but its first commit does. The marks of
   // the offsets that a link holds back begin alike (promotion_query.h).
   const bool begins = request.reader && stored != nullptr && stored->is_followed &&
-                      !before.has_reader(*request.reader) && !partition.is_followed &&
-
+                      !partition.is_followed &&
+                      (before.end <= stored->offset || !before.has_reader(*request.reader)) &&
                       (partition.may_lack_commits || stored->metadata.starts_with("moldau-"));
   const std::int64_t end =
       begins ? Repeat::kUnknownEnd : std::max(before.end, partition.repeat_end);

@@ -62,6 +62,7 @@ TEST_F(Repeats, BeginWithTheFirstCommitAfterAnOffsetThatMayBeOutdated) {
     CommitOffsets request = commit_one("g", 10);
     request.partitions[0].is_followed = true;
     commit(request);
+    commit(repeat(1, 2));  // An earlier repeat changes nothing.
     request.reader = kReader;
     request.partitions[0].offset = 5;
     request.partitions[0].is_followed = false;

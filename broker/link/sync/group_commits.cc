@@ -47,11 +47,9 @@ void GroupSync::Group::find_repeat_ends() {
     if (found == here->committed.end()) continue;
     const client::CommittedOffset& ours = found->second;
     const std::int64_t end = std::max(theirs.offset, theirs.repeat_end);
-    if (ours.repeat_end == group::Repeat::kUnknownEnd
-            ? end != ours.repeat_end
-            : here->followed.contains(partition) &&
-                  theirs.repeat_end > std::max(ours.offset, ours.repeat_end))
-      repeat_ends[partition] = end;
+    const bool grows = here->followed.contains(partition) &&
+                       theirs.repeat_end > std::max(ours.offset, ours.repeat_end);
+    if (grows || ours.repeat_end > end) repeat_ends[partition] = end;
   }
 }
 
