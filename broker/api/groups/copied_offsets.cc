@@ -211,7 +211,7 @@ void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,
       std::ranges::all_of(std::get<group::OffsetsCommitted>(*stored).partitions, succeeded))
     return;
   for (group::FetchedOffset& each : fetched.partitions) {
-    if (is_marked_as_earlier(each)) refuse_for_now(asked, each, fetched);
+    if (!each.repeat.is_empty()) refuse_for_now(asked, each, fetched);
   }
 }
 

@@ -52,8 +52,7 @@ std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOf
 group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
                                   const std::set<client::TopicPartition>& looked_up,
                                   const PromotionOffsets& bounds, group::FetchedOffsets& fetched);
-// If that has failed, it refuses the offsets that the link has set back. The others get their
-// repeat with the consumer's first commit.
+// If that has failed, it refuses the offsets that have a repeat.
 void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,
                           group::FetchedOffsets& fetched);
 

@@ -14,6 +14,7 @@
 #include "broker/link/promotion_lookup.h"
 #include "broker/replication/epoch_check.h"
 #include "common/base/level.h"
+#include "common/base/min_in_sync.h"
 #include "common/wire/msg/offset_fetch_request.h"
 #include "common/wire/msg/offset_fetch_response.h"
 
@@ -176,6 +177,17 @@ void put(const Asked& asked, const GroupAnswer& answer, ResponseGroup& to) {
   }
 }
 
+// A failed write makes a coordinator load its groups again, which a read should not cause.
+bool can_commit(const Node& node, const std::string& group_id) {
+  const auto partition = node.groups->partition_of(group_id);
+  const auto image = node.image();
+  const meta::Partition* state =
+      partition ? image->partition(kOffsetsTopic, partition->index()) : nullptr;
+  return state != nullptr &&
+         state->isr.size() >= base::min_in_sync(partition->config()->min_insync_replicas,
+                                                state->replicas.size(), state->adding.size());
+}
+
 struct Pending : std::enable_shared_from_this<Pending> {
   struct Limited {
     Asked asked;
@@ -259,6 +271,7 @@ struct Pending : std::enable_shared_from_this<Pending> {
     };
     if (repeats.partitions.empty()) return done(group::OffsetsCommitted());
     const std::string group_id = repeats.group_id;
+    if (!can_commit(node, group_id)) return done(std::unexpected(ErrorCode::kNotEnoughReplicas));
     node.groups->ask(group_id, caller, std::move(repeats), std::move(done));
   }
 

@@ -31,8 +31,6 @@ Repeat OffsetRules::repeat_after(const CommitOffsets& request,
 }
 
 // A missing offset is created only if it has a link's mark, which lets the link replace it.
-// Only a request with that mark waits for the write, so other groups start also below
-// min.insync.replicas.
 void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request, Turn& turn) {
   using wire::ErrorCode;
   const GroupOffsets& offsets = store_.of(request.group_id);
@@ -65,8 +63,6 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
       changed[each.at] = std::move(value);
     }
   }
-  const bool waits =
-      std::ranges::any_of(request.partitions, &CommitOffsets::Partition::is_followed);
   if (!changed.empty()) {
     std::vector<Record> records;
     records.reserve(changed.size());
@@ -76,11 +72,8 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
     group.logged = true;
     std::vector<OffsetStore::Commit> commits(changed.begin(), changed.end());
     store_.put(request.group_id, std::nullopt, commits);
-    const AppendNumber awaited = group.last_append;
     log_.append_in_parts(group, std::move(records), turn);
-    if (!waits) group.last_append = awaited;
   }
-  if (!waits) return turn.answer(call.token, std::move(response));
   log_.answer_after(log_.last_append(), call.token, std::move(response), turn);
 }
 

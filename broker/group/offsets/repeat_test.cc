@@ -72,13 +72,6 @@ TEST_F(Repeats, BeginWithTheFirstCommitAfterAnOffsetThatMayBeOutdated) {
   }
 }
 
-TEST_F(Repeats, DoNotMakeAnOrdinaryStartWaitForReplication) {
-  commit(commit_one("g", 10));
-  bench.auto_commit = false;
-  EXPECT_EQ(commit(repeat(10, 50)), ErrorCode::kNone);
-  EXPECT_EQ(offsets().at(0).repeat.end, 50);
-}
-
 TEST_F(Repeats, EndIfTheSourceHadTheSameOffset) {
   commit(commit_one("g", 10));
   commit(repeat(10, Repeat::kUnknownEnd));
