@@ -76,6 +76,9 @@ def move_on_to_a_third_cluster(sites: Sites) -> None:
     equal(fetch_offset_once(target), (2, 0), "the offset during the pause")
     commit(a, "billing", "orders", [15])
     link.run("resume")
+    await_offset(b, "billing", 15)
+    commit(a, "billing", "orders", [5])
+    await_offset(b, "billing", 5)
     link.run("promote", "--yes")
     link.run("delete", "--yes")
     commit(b, "billing", "orders", [3])  # The consumer has not seen that the link has raised the offset.

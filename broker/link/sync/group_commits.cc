@@ -39,7 +39,8 @@ io::Task<void> send_offset_commit(client::Client& local, admin::Message message,
 
 }  // namespace
 
-// A repeat ends at the source's offset, unless the group repeats records there too.
+// A repeat ends at the source's offset, unless the group repeats records there too. A known end
+// never falls, because the group has read that far even if it is reset there.
 void GroupSync::Group::find_repeat_ends() {
   if (!here) return;
   for (const auto& [partition, theirs] : source.committed) {
@@ -49,7 +50,8 @@ void GroupSync::Group::find_repeat_ends() {
     const std::int64_t end = std::max(theirs.offset, theirs.repeat_end);
     const bool grows = here->followed.contains(partition) &&
                        theirs.repeat_end > std::max(ours.offset, ours.repeat_end);
-    if (grows || ours.repeat_end > end) repeat_ends[partition] = end;
+    if (grows || (ours.repeat_end == group::Repeat::kUnknownEnd && end < ours.repeat_end))
+      repeat_ends[partition] = end;
   }
 }
 
