@@ -56,6 +56,8 @@ class Group {
   AppendNumber last_append{};
   // This is true if the log has or had a record of the group or of its offsets.
   bool logged = false;
+  // A link reads the offsets in each pass, after it has read the source's. This is not stored.
+  std::optional<base::Instant> link_read_at;
 
  protected:
   explicit Group(std::string group_id) : id(std::move(group_id)) {}

@@ -118,6 +118,7 @@ struct FetchOffsets {  // one group of OffsetFetch 1-10
   // Of a member of a consumer group, which may read while it is one.
   std::optional<std::string> member_id;
   std::int32_t member_epoch = -1;
+  bool is_from_link = false;
 };
 
 // ConsumerGroupHeartbeat 0-1 (KIP-848), with what the shard cannot know.
@@ -176,6 +177,7 @@ struct FetchedOffsets {
   wire::ErrorCode error = wire::ErrorCode::kNone;  // the whole group's
   std::vector<FetchedOffset> partitions;
   bool has_members = false;
+  bool is_link_current = false;  // A link has compared the offsets within the last seconds.
 };
 struct ListedGroup {
   std::string group_id;

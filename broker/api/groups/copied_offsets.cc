@@ -63,12 +63,14 @@ bool may_consume(const AskedOffsets& asked, const meta::Topic& topic) {
                                      auth::Operation::kRead, auth::Resource::kTopic, topic.name);
 }
 
-// Without members, the client is usually a monitor of a standby, whose offsets are up to date.
+// Without members, the client is usually a monitor, which should cause no write on a healthy
+// standby.
 bool may_be_outdated(const meta::Image& image, const meta::Topic& topic, const AskedOffsets& asked,
                      const group::FetchedOffsets& fetched) {
   return topic.is_mirror() && may_consume(asked, topic) &&
          may_lack_commits(image, topic, asked.request.group_id) &&
-         (fetched.has_members || image.link(topic.mirror->link)->paused);
+         (fetched.has_members || !fetched.is_link_current ||
+          image.link(topic.mirror->link)->paused);
 }
 
 bool is_marked_as_earlier(const group::FetchedOffset& offset) {

@@ -89,7 +89,8 @@ group::FetchOffsets to_fetch(const Asked& asked) {
                             .require_stable = asked.require_stable,
                             .partitions = {},
                             .member_id = asked.request.member_id,
-                            .member_epoch = asked.request.member_epoch};
+                            .member_epoch = asked.request.member_epoch,
+                            .is_from_link = asked.wants_followed};
   if (fetch.all) return fetch;
   for (const auto& topic : *asked.request.topics) {
     const meta::Topic* known = asked.find(topic);

@@ -188,9 +188,15 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
 }
 
 void OffsetRules::fetch(const Call& call, const FetchOffsets& request, Turn& turn) {
-  const Group* group = groups_.find(request.group_id);
-  FetchedOffsets response{.has_members = group != nullptr && !group->is_empty()};
-  if (group != nullptr) response.error = group->check_fetch(request);
+  constexpr std::chrono::seconds kLinkPassAgeMax{3};
+  Group* group = groups_.find(request.group_id);
+  FetchedOffsets response;
+  if (group != nullptr) {
+    if (request.is_from_link) group->link_read_at = call.now;
+    response = {.error = group->check_fetch(request),
+                .has_members = !group->is_empty(),
+                .is_link_current = group->link_read_at > call.now - kLinkPassAgeMax};
+  }
   if (response.error != ErrorCode::kNone) return turn.answer(call.token, std::move(response));
   auto put = [&](std::string_view topic, std::int32_t partition, const CommittedOffset& value) {
     response.partitions.push_back({.at = {.topic = std::string(topic), .partition = partition},

@@ -72,6 +72,20 @@ TEST_F(Repeats, BeginWithTheFirstCommitAfterAnOffsetThatMayBeOutdated) {
   }
 }
 
+TEST_F(Repeats, AFetchTellsWhetherALinkKeepsUp) {
+  const auto is_current = [&](bool is_from_link) {
+    const FetchOffsets request{.group_id = "g", .all = true, .is_from_link = is_from_link};
+    return bench.ask<FetchedOffsets>(request, 8).is_link_current;
+  };
+  commit(commit_one("g", 10));
+  EXPECT_FALSE(is_current(false));
+  EXPECT_TRUE(is_current(true));
+  bench.pass(2s);
+  EXPECT_TRUE(is_current(false));
+  bench.pass(2s);
+  EXPECT_FALSE(is_current(false));
+}
+
 TEST_F(Repeats, EndIfTheSourceHadTheSameOffset) {
   commit(commit_one("g", 10));
   commit(repeat(10, Repeat::kUnknownEnd));
