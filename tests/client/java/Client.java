@@ -248,8 +248,9 @@ public class Client {
     /** Null keys, null values and empty headers come back as they were sent. */
     void tombstones() throws Exception {
         String other = topic + ".tombstones";
+        long time = System.currentTimeMillis() - 1234;  // Retention could delete a much older record.
         try (KafkaProducer<String, String> producer = producer("zstd")) {
-            ProducerRecord<String, String> record = new ProducerRecord<>(other, 0, 1234L, (String) null, (String) null);
+            ProducerRecord<String, String> record = new ProducerRecord<>(other, 0, time, (String) null, (String) null);
             record.headers().add("nothing", null).add("empty", new byte[0]);
             producer.send(record).get();
         }
@@ -264,7 +265,7 @@ public class Client {
             }
             check(record != null, "the tombstone came back");
             check(record.key() == null && record.value() == null, "null key and value");
-            check(record.timestamp() == 1234L, "timestamp " + record.timestamp());
+            check(record.timestamp() == time, "timestamp " + record.timestamp());
             Header[] headers = record.headers().toArray();
             check(headers.length == 2 && headers[0].value() == null && headers[1].value().length == 0, "headers");
         }
