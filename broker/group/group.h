@@ -12,6 +12,7 @@
 
 #include "broker/group/deadlines.h"
 #include "broker/group/ids.h"
+#include "broker/group/offsets/recent_readers.h"
 #include "broker/group/requests.h"
 #include "common/base/time.h"
 #include "common/wire/error_code.h"
@@ -58,6 +59,7 @@ class Group {
   bool logged = false;
   // A link reads the offsets in each pass, after it has read the source's. This is not stored.
   std::optional<base::Instant> link_read_at;
+  RecentReaders readers;
 
  protected:
   explicit Group(std::string group_id) : id(std::move(group_id)) {}

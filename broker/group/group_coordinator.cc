@@ -175,7 +175,7 @@ void GroupCoordinator::handle(const Call& call, const CommitOffsets& request, Ou
 }
 
 void GroupCoordinator::handle(const Call& call, const FindRepeats& request, Output& out) {
-  turn_of(call, out).answer(call.token, offsets_.find_repeats(request));
+  turn_of(call, out).answer(call.token, offsets_.find_repeats(call, request));
 }
 
 void GroupCoordinator::handle(const Call& call, const DescribeGroup& request, Output& out) {

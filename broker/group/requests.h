@@ -89,6 +89,7 @@ struct CommitOffsets {  // OffsetCommit 2-10, after the handler took out the unk
     bool is_followed = false;       // See CommittedOffset.
     std::int64_t repeat_end = 0;    // With 0, an ordinary commit keeps the stored end.
     bool may_lack_commits = false;  // A link's offset here may be below the source's.
+    bool adds_reader = true;        // This applies to a commit with kRepeatCommitId.
   };
   std::string group_id;
   std::int32_t generation = -1;
@@ -98,7 +99,8 @@ struct CommitOffsets {  // OffsetCommit 2-10, after the handler took out the unk
   std::optional<Producer> producer;         // of TxnOffsetCommit
   std::optional<std::uint64_t> guard;       // the same: see Partition::begin_verification
   std::vector<Partition> partitions;
-  std::optional<ReaderId> reader;  // The commits of links and transactions have none.
+  // It is set if a topic may have repeats, except for links. A transaction has its producer here.
+  std::optional<ReaderId> reader;
 };
 
 struct EndTransaction {  // the marker for this partition of __consumer_offsets, checked already
@@ -119,6 +121,7 @@ struct FetchOffsets {  // one group of OffsetFetch 1-10
   std::optional<std::string> member_id;
   std::int32_t member_epoch = -1;
   bool is_from_link = false;
+  std::optional<ReaderId> reader;  // It is set if one of `partitions` may have repeats.
 };
 
 // ConsumerGroupHeartbeat 0-1 (KIP-848), with what the shard cannot know.
@@ -195,6 +198,7 @@ struct FoundRepeats {
     TopicPartition at;
     std::int64_t start = 0;
     std::int64_t end = 0;
+    RepeatMatch match = RepeatMatch::kOwnRepeat;
   };
   std::vector<Entry> entries;
 };

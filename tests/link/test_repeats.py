@@ -3,7 +3,8 @@
 import struct
 from typing import Any
 
-from confluent_kafka import Consumer, KafkaError, TopicPartition
+from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaError, TopicPartition
+from confluent_kafka.admin import AdminClient
 
 from harness import wire
 from harness.checks import equal
@@ -24,10 +25,12 @@ def fetch_offset_once(node: Any) -> tuple[int, int]:
     return offset, error
 
 
-def first_from(node: Any, position: int, client_id: str = "wire") -> int | str:
+def first_from(node: Any, position: int, client_id: str = "wire", commits: bool = False) -> int | str:
     """Returns the first offset that a consumer gets, or "reset" if its auto.offset.reset applies."""
-    consumer = Consumer({**READING, "bootstrap.servers": node.bootstrap, "group.id": "unused", "client.id": client_id,
+    consumer = Consumer({**READING, "bootstrap.servers": node.bootstrap, "group.id": "audit", "client.id": client_id,
                          "auto.offset.reset": "error", "enable.auto.commit": False})
+    if commits:
+        consumer.commit(offsets=[TopicPartition("orders", 0, position)], asynchronous=False)
     consumer.assign([TopicPartition("orders", 0, position)])
     message, = consumer.consume(1, TIMEOUT)
     consumer.close()
@@ -56,9 +59,10 @@ def pass_a_group_that_was_set_back(sites: Sites) -> None:
     link.run("failover", "--yes")
     target.restart()
     delete_before(sites, target, 10)
-    equal((first_from(target, 3), first_from(target, 3, "other")), (10, "reset"), "the starts of two clients")
+    equal((first_from(target, 3), first_from(target, 3, "unknown")), (10, 10), "the starts of two clients")
     loss, = link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "repeated"])
     equal((loss["application"], loss["start_offset"], loss["end_offset"]), ("billing", 3, 10), "the loss")
+    equal(first_from(target, 3, "audit", commits=True), "reset", "the start of another group")
     commit(b, "billing", "orders", [4])
     equal(Reader("billing", b, ["orders"], continues=True).start().stop_after(10)[0].offset, 10, "a member's start")
     equal(first_from(target, 3), "reset", "the start after the group has caught up")
@@ -113,8 +117,29 @@ def fail_over_with_old_offsets(sites: Sites) -> None:
         equal([first_from(target, 3, each) for each in ("wire", "rdkafka")], [wanted] * 2, f"the starts below {start}")
 
 
+def start_from_a_listed_offset(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 20)
+    commit(a, "billing", "orders", [2])
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("failover", "--yes")
+    sites.commands(b).run("group", "describe", "billing")
+    delete_before(sites, target, 5)
+    equal(first_from(target, 3), "reset", "the start before an application has got the offset")
+    admin = AdminClient({"bootstrap.servers": b, "client.id": "enumerator"})
+    listed, = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("billing")])["billing"].result().topic_partitions
+    del admin
+    target.restart()
+    delete_before(sites, target, 10)
+    equal(first_from(target, listed.offset), 10, "the start at the listed offset")
+
+
 def run_repeats(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "repeats: retention does not send a repeating group to the end": pass_a_group_that_was_set_back,
         "repeats: after a failover, they end with the copied records": fail_over_with_old_offsets,
+        "repeats: an admin client passes the offset to a consumer": start_from_a_listed_offset,
         "repeats: a group keeps its place in a third cluster": move_on_to_a_third_cluster}, long=True)

@@ -63,13 +63,17 @@ bool may_consume(const AskedOffsets& asked, const meta::Topic& topic) {
                                      auth::Operation::kRead, auth::Resource::kTopic, topic.name);
 }
 
-// Without members, the client is usually a monitor, which should cause no write on a healthy
-// standby.
+// Any admin client may pass the offset to a consumer, as Flink's does. Moldau's own tools do not.
+bool may_start_consumer(const AskedOffsets& asked) {
+  return asked.request.topics || !asked.wants_repeats;
+}
+
+// A monitor should cause no write while the link is healthy.
 bool may_be_outdated(const meta::Image& image, const meta::Topic& topic, const AskedOffsets& asked,
                      const group::FetchedOffsets& fetched) {
-  return topic.is_mirror() && may_consume(asked, topic) &&
+  return topic.is_mirror() && may_start_consumer(asked) &&
          may_lack_commits(image, topic, asked.request.group_id) &&
-         (fetched.has_members || !fetched.is_link_current ||
+         ((fetched.has_members && may_consume(asked, topic)) || !fetched.is_link_current ||
           image.link(topic.mirror->link)->paused);
 }
 
@@ -102,11 +106,35 @@ const meta::Topic* copied_topic_of(const meta::Image& image, const group::Fetche
 bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& image,
                     const FollowedBounds& bounds, group::FetchedOffset& each) {
   each.offset = std::min(each.offset, bounds.promotion);
-  if ((!asked.require_stable && !asked.request.topics) || !rises_with_log_start(image, each))
-    return false;
+  if (!rises_with_log_start(image, each)) return false;
   const meta::Topic& topic = *image.topic(each.at.topic);
+  const bool is_set_back =
+      is_marked_as_earlier(each) ||
+      each.offset >= std::min(bounds.log_start, first_copied_offset(topic, each.at.partition));
+  if (!asked.require_stable && !asked.request.topics)
+    return is_set_back && may_start_consumer(asked);
   raise_to_log_start(node, asked, topic, bounds.log_start, each);
-  return is_marked_as_earlier(each) || each.offset >= bounds.log_start;
+  return is_set_back;
+}
+
+// Gives the offset's repeat this end and this client, and adds it to `repeats` if that changes it.
+void extend_repeat(const AskedOffsets& asked, const meta::Topic& topic, std::int64_t end,
+                   group::FetchedOffset& each, group::CommitOffsets& repeats) {
+  const group::Repeat stored =
+      std::exchange(each.repeat, each.repeat.with(each.offset, end, asked.reader));
+  if (each.repeat == stored) return;
+  const bool is_consumer = may_consume(asked, topic);
+  const bool is_covered = stored.is_used() && stored.start <= each.offset && end <= stored.end;
+  const bool has_room = stored.readers.size() < group::Repeat::kReadersMax / 2;
+  if (!is_consumer && is_covered && (!asked.can_commit || (!has_room && end == stored.end))) return;
+  // The metadata is used only for an overdue offset, which is not stored yet.
+  repeats.partitions.push_back({.at = each.at,
+                                .topic_id = topic.id,
+                                .offset = each.offset,
+                                .metadata = std::string(kProvisionalOffsetMetadata),
+                                .is_followed = is_marked_as_earlier(each),
+                                .repeat_end = end,
+                                .adds_reader = is_consumer || has_room});
 }
 
 // Sarama compares its offset with the log's start itself. Without members, the client may be a
@@ -155,7 +183,7 @@ std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOf
     const client::TopicPartition at{each.at.topic, each.at.partition};
     const bool lacks_end = each.repeat.end == group::Repeat::kUnknownEnd && !topic->is_mirror();
     if (needs_bounds(*image, each) || lacks_end ||
-        (asked.request.topics && each.offset < each.repeat.end) ||
+        (may_start_consumer(asked) && each.offset < each.repeat.end) ||
         (each.is_followed && may_be_outdated(*image, *topic, asked, fetched)))
       needed.insert(at);
   }
@@ -177,29 +205,21 @@ group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
         (!bounds.contains(at) &&
          (needs_bounds(*image, each) || (!asked.require_stable && !each.is_followed)))) {
       refuse_for_now(asked, each, fetched);
-      continue;
+      if (topic == nullptr || asked.require_stable || asked.request.topics) continue;
     }
     const FollowedBounds known = bounds.contains(at) ? bounds.at(at) : FollowedBounds();
     const bool is_set_back =
         each.is_followed &&
         (limit_followed(node, asked, *image, known, each) ||
          (each.offset >= known.log_start && may_be_outdated(*image, *topic, asked, fetched)));
-    const group::Repeat stored = each.repeat;
-    const std::int64_t end = each.repeat.end =
-        std::max(limited_repeat_end(stored.end, known),
+    const std::int64_t end =
+        std::max(limited_repeat_end(each.repeat.end, known),
                  is_set_back ? limited_repeat_end(group::Repeat::kUnknownEnd, known) : 0);
-    if (!may_consume(asked, *topic)) continue;
-    each.repeat = stored.with(each.offset, end, asked.reader);
-    // The metadata is used only for an overdue offset, which is not stored yet.
-    if (each.repeat != stored) {
-      repeats.partitions.push_back({.at = each.at,
-                                    .topic_id = topic->id,
-                                    .offset = each.offset,
-                                    .metadata = std::string(kProvisionalOffsetMetadata),
-                                    .is_followed = is_marked_as_earlier(each),
-                                    .repeat_end = end});
-    }
-    if (each.offset < std::min(end, known.log_start) &&
+    if (may_start_consumer(asked))
+      extend_repeat(asked, *topic, end, each, repeats);
+    else
+      each.repeat.end = end;
+    if (each.offset < std::min(end, known.log_start) && may_consume(asked, *topic) &&
         may_reset_without_fetch(asked, fetched, each))
       continue_repeat(node, asked, *topic, known.log_start, each);
   }
@@ -213,7 +233,20 @@ void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,
       std::ranges::all_of(std::get<group::OffsetsCommitted>(*stored).partitions, succeeded))
     return;
   for (group::FetchedOffset& each : fetched.partitions) {
-    if (!each.repeat.is_empty()) refuse_for_now(asked, each, fetched);
+    if (each.repeat.is_empty()) continue;
+    if (!asked.require_stable) fetched.error = ErrorCode::kCoordinatorLoadInProgress;
+    refuse_for_now(asked, each, fetched);
+  }
+}
+
+void describe_committer(const Context& context, group::CommitOffsets& commit) {
+  const meta::ImagePtr image = context.node.image();
+  for (auto& each : commit.partitions) {
+    const meta::Topic* topic = image->topic(each.at.topic);
+    if (topic == nullptr || !may_have_repeats(*image, *topic)) continue;
+    each.may_lack_commits = may_lack_commits(*image, *topic, commit.group_id);
+    if (!commit.reader)
+      commit.reader = group::reader_id_of(context.caller.user(), context.client_id);
   }
 }
 

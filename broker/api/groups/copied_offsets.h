@@ -27,6 +27,7 @@ struct AskedOffsets {
   bool wants_followed = false;
   bool is_link = false;        // The client is another cluster's link, and knows the marks.
   bool wants_repeats = false;  // Some Kafka clients fail at a tagged field that they do not know.
+  bool can_commit = false;     // The coordinator has enough replicas in sync to store a repeat.
   group::ReaderId reader = 0;
   const Caller* caller = nullptr;  // It is valid while the reply is pending.
 
@@ -55,6 +56,9 @@ group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
 // If that has failed, it refuses the offsets that have a repeat.
 void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,
                           group::FetchedOffsets& fetched);
+
+// Adds what the coordinator needs to begin or continue a repeat at a client's commit.
+void describe_committer(const Context& context, group::CommitOffsets& commit);
 
 // Returns the queries about offsets that a link may still copy, or replace.
 std::vector<FirstOffsetQuery> first_offset_queries(const AskedOffsets& asked,

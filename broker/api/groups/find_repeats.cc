@@ -23,9 +23,9 @@ void confirm_searches(Node& node, Reactor& reactor, std::vector<GroupAnswer> ans
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (!answers[i] || topic->partitions[i] == nullptr) continue;
     for (auto& each : std::get<group::FoundRepeats>(*answers[i]).entries) {
-      all->response.moldau_shards[i].repeats.push_back({std::move(each.group_id),
-                                                        std::move(each.at.topic), each.at.partition,
-                                                        each.start, each.end});
+      all->response.moldau_shards[i].repeats.push_back(
+          {std::move(each.group_id), std::move(each.at.topic), each.at.partition, each.start,
+           each.end, std::to_underlying(each.match)});
     }
     all->wait_for_one();
     node.epoch_check->run(reactor, *topic->partitions[i], [all, i](EpochCheck::Result result) {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/api/groups/copied_offsets.h"
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
 #include "broker/group/offsets/conditional_commit.h"
-#include "broker/link/core/repeated_records.h"
 #include "common/wire/msg/offset_commit_request.h"
 #include "common/wire/msg/offset_commit_response.h"
 
@@ -37,7 +37,6 @@ Sorted sort_out(const meta::Image& image, const wire::OffsetCommitRequest& reque
   const bool by_id = version >= kTopicIdSince;
   for (const auto& topic : request.topics) {
     const meta::Topic* known = by_id ? image.topic(topic.topic_id) : image.topic(topic.name);
-    const bool may_lack = known != nullptr && may_lack_commits(image, *known, request.group_id);
     auto& out_topic = out.response.topics.emplace_back();
     out_topic.name = topic.name;
     out_topic.topic_id = topic.topic_id;
@@ -58,8 +57,7 @@ Sorted sort_out(const meta::Image& image, const wire::OffsetCommitRequest& reque
                                          .leader_epoch = partition.committed_leader_epoch,
                                          .metadata = partition.committed_metadata.value_or(""),
                                          .is_followed = partition.moldau_is_followed,
-                                         .repeat_end = partition.moldau_repeat_end,
-                                         .may_lack_commits = may_lack});
+                                         .repeat_end = partition.moldau_repeat_end});
       }
     }
   }
@@ -86,7 +84,7 @@ void offset_commit(Context& context, const wire::OffsetCommitRequest& request,
   commit.member_id = request.member_id;
   commit.instance_id = request.group_instance_id;
   if (!request.member_id.starts_with(group::kConditionalCommitPrefix))
-    commit.reader = group::reader_id_of(context.caller.user(), context.client_id);
+    describe_committer(context, commit);
   if (request.retention_time_ms >= 0) {
     commit.retention =
         std::chrono::milliseconds(std::min(request.retention_time_ms, kRetentionMsMax));

@@ -10,6 +10,7 @@
 #include "broker/api/groups/copied_offsets.h"
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/handlers.h"
+#include "broker/link/core/repeated_records.h"
 #include "broker/link/links.h"
 #include "broker/link/promotion_lookup.h"
 #include "broker/replication/epoch_check.h"
@@ -95,6 +96,7 @@ group::FetchOffsets to_fetch(const Asked& asked) {
   for (const auto& topic : *asked.request.topics) {
     const meta::Topic* known = asked.find(topic);
     if (!asked.may_have_offsets(topic)) continue;
+    if (known != nullptr && may_have_repeats(*asked.image, *known)) fetch.reader = asked.reader;
     for (const std::int32_t partition : topic.partition_indexes) {
       fetch.partitions.push_back({.at = {known != nullptr ? known->name : topic.name, partition},
                                   .topic_id = known != nullptr ? known->id : base::Uuid{}});
@@ -262,6 +264,7 @@ struct Pending : std::enable_shared_from_this<Pending> {
   }
 
   void on_bounds(std::size_t place, Limited each, const PromotionOffsets& bounds) {
+    const bool is_writable = each.asked.can_commit = can_commit(node, each.asked.request.group_id);
     auto repeats = apply_bounds(node, each.asked, each.needed, bounds,
                                 std::get<group::FetchedOffsets>(*each.answer));
     auto done = [self = shared_from_this(), place,
@@ -272,7 +275,7 @@ struct Pending : std::enable_shared_from_this<Pending> {
     };
     if (repeats.partitions.empty()) return done(group::OffsetsCommitted());
     const std::string group_id = repeats.group_id;
-    if (!can_commit(node, group_id)) return done(std::unexpected(ErrorCode::kNotEnoughReplicas));
+    if (!is_writable) return done(std::unexpected(ErrorCode::kNotEnoughReplicas));
     node.groups->ask(group_id, caller, std::move(repeats), std::move(done));
   }
 

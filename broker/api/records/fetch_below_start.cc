@@ -63,17 +63,16 @@ tier::TieredReader::Outcome FetchOperation::on_out_of_range(Item& item,
     return kAnswered;
   if (!repeats_) passed_topics_.insert(topic->name);
   const bool is_known = repeats_ && repeats_->is_complete() && passed_topics_.contains(topic->name);
-  const std::int64_t from = request.from.value();
-  if (const GroupRepeat* repeat = repeats_ ? repeats_->find(topic->name, index, from) : nullptr) {
-    GroupRepeat limited = *repeat;
-    if (topic->mirror && topic->mirror->is_promoted()) {
-      const base::LeaderEpoch last_copied(topic->mirror->promoted_epoch.value() - 1);
-      if (const auto promotion = item.partition->end_of_epoch(last_copied))
-        limited.end = limited_repeat_end(limited.end, {start.value(), promotion->start.value()});
-    }
-    const DeletedPosition position{*topic, limited, from, start.value()};
-    if (is_known || position.continues_at_log_start()) node_.links->repeats().report(position);
-    if (position.continues_at_log_start()) return read_from_log_start(item, request);
+  FollowedBounds copied{.log_start = start.value()};
+  if (topic->mirror && topic->mirror->is_promoted()) {
+    const base::LeaderEpoch last_copied(topic->mirror->promoted_epoch.value() - 1);
+    if (const auto promotion = item.partition->end_of_epoch(last_copied))
+      copied.promotion = promotion->start.value();
+  }
+  if (const auto position =
+          repeats_ ? repeats_->decide(*topic, index, request.from.value(), copied) : std::nullopt) {
+    node_.links->repeats().report(*position);
+    if (position->continues_at_log_start()) return read_from_log_start(item, request);
   }
   if (is_known) return kAnswered;
   const Partition::Bounds bounds = item.partition->bounds();

@@ -3,6 +3,7 @@
 // add it (5; KIP-890).
 #include <utility>
 
+#include "broker/api/groups/copied_offsets.h"
 #include "broker/api/groups/group_ask.h"
 #include "broker/api/transactions/txn_handlers.h"
 #include "broker/coordination/txn_markers.h"
@@ -152,6 +153,7 @@ void txn_offset_commit(Context& context, const wire::TxnOffsetCommitRequest& req
   asked->commit.instance_id = request.group_instance_id;
   asked->commit.producer = group::Producer{base::ProducerId(request.producer_id),
                                            base::ProducerEpoch(request.producer_epoch)};
+  describe_committer(context, asked->commit);
   if (request.group_id.empty()) return asked->finish(ErrorCode::kInvalidGroupId);
   if (request.transactional_id.empty()) return asked->finish(ErrorCode::kInvalidRequest);
   const auto partition = context.node.groups->partition_of(request.group_id);

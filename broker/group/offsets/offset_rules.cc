@@ -180,6 +180,7 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
   group->logged = true;
   const auto producer_id = request.producer.transform([](const Producer& each) { return each.id; });
   store_.put(request.group_id, producer_id, stored);
+  if (request.reader && !request.producer) group->readers.add(*request.reader, call.now, held);
   stats_.offset_commits += records.size();
   log_.append(*group, std::move(records), turn);
   turn.out.append.back().producer = request.producer;
@@ -193,6 +194,8 @@ void OffsetRules::fetch(const Call& call, const FetchOffsets& request, Turn& tur
   FetchedOffsets response;
   if (group != nullptr) {
     if (request.is_from_link) group->link_read_at = call.now;
+    if (request.reader)
+      group->readers.add(*request.reader, call.now, store_.of(group->id).committed_count);
     response = {.error = group->check_fetch(request),
                 .has_members = !group->is_empty(),
                 .is_link_current = group->link_read_at > call.now - kLinkPassAgeMax};

@@ -47,7 +47,7 @@ class OffsetRules {
   // Removes all offsets of the group, and returns the tombstones for the caller to append.
   std::vector<Record> remove_all(const std::string& group_id);
 
-  FoundRepeats find_repeats(const FindRepeats& request) const;
+  FoundRepeats find_repeats(const Call& call, const FindRepeats& request) const;
   const OffsetStore& store() const { return store_; }
 
  private:

@@ -20,14 +20,16 @@ Repeat OffsetRules::repeat_after(const CommitOffsets& request,
   // the offsets that a link holds back begin alike (promotion_query.h).
   const bool begins = request.reader && stored != nullptr && stored->is_followed &&
                       !partition.is_followed &&
-                      (before.end <= stored->offset || !before.has_reader(*request.reader)) &&
+                      (before.end <= stored->offset || !before.is_used()) &&
                       (partition.may_lack_commits || stored->metadata.starts_with("moldau-"));
   const std::int64_t end =
       begins ? Repeat::kUnknownEnd : std::max(before.end, partition.repeat_end);
   // A link's commit does not move the consumers that are already running.
   if (!partition.is_followed && (partition.offset >= end || MUTANT("group-forgets-repeats")))
     return {};
-  return before.with(partition.offset, end, request.reader);
+  // A producer fetches nothing, so it only shows that the repeat is used.
+  return before.with(partition.offset, end,
+                     request.producer && before.is_used() ? std::nullopt : request.reader);
 }
 
 // A missing offset is created only if it has a link's mark, which lets the link replace it.
@@ -45,7 +47,11 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
                             each.metadata.size() <= kLinkMarkBytesMax &&
                             offsets.committed_count + changed.size() < kOffsetsPerGroupMax;
     const bool is_unstable = offsets.unstable.contains(each.at);
-    if ((stored == nullptr && (!may_create || is_unstable)) || has_too_many_id_bytes(request)) {
+    // The first client of an offset that is set back needs a record, so it waits for the
+    // transaction.
+    const bool needs_record = stored == nullptr || (each.is_followed && !stored->repeat.is_used());
+    if ((stored == nullptr && !may_create) || (needs_record && is_unstable) ||
+        has_too_many_id_bytes(request)) {
       error = ErrorCode::kUnknownMemberId;
       continue;
     }
@@ -55,7 +61,8 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
                                                                 .metadata = each.metadata,
                                                                 .commit_ms = turn.wall_ms,
                                                                 .topic_id = each.topic_id};
-    value.repeat = value.repeat.with(each.offset, each.repeat_end, request.reader);
+    value.repeat = value.repeat.with(each.offset, each.repeat_end,
+                                     each.adds_reader ? request.reader : std::nullopt);
     if (is_unstable) {
       // A record would win over the open transaction's, so the group's next commit writes this.
       store_.set_repeat(request.group_id, each.at, value.repeat);
@@ -77,21 +84,35 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
   log_.answer_after(log_.last_append(), call.token, std::move(response), turn);
 }
 
-// The repeats of several groups in one partition become one, which bounds the answer.
-FoundRepeats OffsetRules::find_repeats(const FindRepeats& request) const {
+// The ranges of several groups in one partition become one for each match, which bounds the answer.
+FoundRepeats OffsetRules::find_repeats(const Call& call, const FindRepeats& request) const {
   constexpr std::size_t kNamedGroupBytesMax = 255;
-  std::map<TopicPartition, FoundRepeats::Entry> widest;
+  std::map<std::pair<TopicPartition, RepeatMatch>, FoundRepeats::Entry> widest;
+  const auto add = [&](const FoundRepeats::Entry& range) {
+    auto& entry = widest.try_emplace({range.at, range.match}, range).first->second;
+    if (std::pair(range.end, entry.start) > std::pair(entry.end, range.start))
+      entry.group_id = range.group_id;
+    entry.start = std::min(entry.start, range.start);
+    entry.end = std::max(entry.end, range.end);
+  };
   for (const auto& [group_id, offsets] : store_.groups()) {
     for (const auto& [topic, partitions] : offsets.committed) {
       if (!request.topics->contains(topic)) continue;
+      const Group* group = groups_.find(group_id);
+      const bool consumes =
+          group != nullptr && group->readers.contains(request.reader, call.now, !group->is_empty());
+      const std::string name = group_id.substr(0, kNamedGroupBytesMax);
       for (const auto& [index, value] : partitions) {
+        if (consumes && value.offset >= 0)
+          add({name, {topic, index}, value.offset, INT64_MAX, RepeatMatch::kOwnPosition});
         const Repeat& repeat = value.repeat;
-        if (!repeat.has_reader(request.reader)) continue;
-        const TopicPartition at{topic, index};
-        auto& entry = widest.try_emplace(at, "", at, repeat.start).first->second;
-        if (repeat.end > entry.end) entry.group_id = group_id.substr(0, kNamedGroupBytesMax);
-        entry.start = std::min(entry.start, repeat.start);
-        entry.end = std::max(entry.end, repeat.end);
+        if (!repeat.is_used()) continue;
+        add({name,
+             {topic, index},
+             repeat.start,
+             repeat.end,
+             consumes || repeat.has_reader(request.reader) ? RepeatMatch::kOwnRepeat
+                                                           : RepeatMatch::kOtherRepeat});
       }
     }
   }

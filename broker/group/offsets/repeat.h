@@ -27,7 +27,7 @@ inline ReaderId reader_id_of(std::string_view user, std::string_view client_id) 
 struct Repeat {
   // The link sets the end when it has read the group's offset at the source.
   static constexpr std::int64_t kUnknownEnd = INT64_MAX;
-  // A full list stands for every client, because a reader that is left out could skip records.
+  // A full list stands for every client. Admin clients that only list offsets fill half of it.
   static constexpr std::size_t kReadersMax = 16;
 
   std::int64_t start = 0;
@@ -35,17 +35,26 @@ struct Repeat {
   std::vector<ReaderId> readers;  // They have fetched or committed the group's offset.
 
   bool is_empty() const { return start >= end; }
+  // No consumer can be within the repeat before a client has got the offset.
+  bool is_used() const { return !readers.empty(); }
   bool has_reader(ReaderId reader) const {
     return readers.size() >= kReadersMax || std::ranges::count(readers, reader) > 0;
   }
   // Returns the repeat with another end, given that the reader is at `offset`.
   Repeat with(std::int64_t offset, std::int64_t new_end, std::optional<ReaderId> reader) const {
-    Repeat next{readers.empty() ? offset : std::min(start, offset), new_end, readers};
+    Repeat next{is_used() ? std::min(start, offset) : offset, new_end, readers};
     if (next.start < 0 || next.is_empty()) return {};
     if (reader && !has_reader(*reader)) next.readers.push_back(*reader);
     return next;
   }
   friend bool operator==(const Repeat&, const Repeat&) = default;
+};
+
+// Says how a range of offsets concerns the sender of a Fetch. The values are sent between brokers.
+enum class RepeatMatch : std::int8_t {
+  kOwnRepeat = 0,
+  kOwnPosition = 1,  // The sender consumes for a group whose offset is at the range's start.
+  kOtherRepeat = 2,  // An admin client may have passed this group's offset to the sender.
 };
 
 // An OffsetCommit with this member ID changes only the repeats of its partitions, also while the

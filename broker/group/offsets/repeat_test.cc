@@ -21,11 +21,13 @@ class Repeats : public ::testing::Test {
     request.reader = reader;
     return request;
   }
-  // Returns the end of the reader's repeat, or 0.
-  std::int64_t end_for(ReaderId reader = kReader, const std::string& topic = "t") {
+  // Returns the end of the range with that match, or 0.
+  std::int64_t end_for(ReaderId reader = kReader, RepeatMatch match = RepeatMatch::kOwnRepeat,
+                       const std::string& topic = "t") {
     const FindRepeats search{std::make_shared<std::set<std::string>>(std::set{topic}), reader};
-    const auto found = bench.ask<FoundRepeats>(search, 4);
-    return found.entries.empty() ? 0 : found.entries[0].end;
+    const auto all = bench.ask<FoundRepeats>(search, 4).entries;
+    const auto found = std::ranges::find(all, match, &FoundRepeats::Entry::match);
+    return found == all.end() ? 0 : found->end;
   }
   std::vector<FetchedOffset> offsets() {
     return bench.ask<FetchedOffsets>(FetchOffsets{.group_id = "g", .all = true}, 8).partitions;
@@ -93,7 +95,7 @@ TEST_F(Repeats, EndIfTheSourceHadTheSameOffset) {
   EXPECT_EQ(offsets().at(0).repeat, Repeat());
 }
 
-TEST_F(Repeats, ApplyOnlyToTheirReadersUntilTheListIsFull) {
+TEST_F(Repeats, KnowTheirReadersUntilTheListIsFull) {
   commit(commit_one("g", 10));
   for (ReaderId each = 1; each <= 16; ++each) {
     EXPECT_EQ(end_for(each), 0);
@@ -101,8 +103,54 @@ TEST_F(Repeats, ApplyOnlyToTheirReadersUntilTheListIsFull) {
     EXPECT_EQ(end_for(each), 50);
   }
   EXPECT_EQ(end_for(99), 50);
-  EXPECT_EQ(end_for(99, "other"), 0);
+  EXPECT_EQ(end_for(99, RepeatMatch::kOwnRepeat, "other"), 0);
   EXPECT_NE(reader_id_of("ab", "c"), reader_id_of("a", "bc"));
+}
+
+TEST_F(Repeats, ConcernUnknownClientsOnceTheOffsetIsUsed) {
+  CommitOffsets restored = commit_one("g", 10);
+  restored.partitions[0].repeat_end = 50;
+  commit(restored);
+  EXPECT_EQ(end_for(99, RepeatMatch::kOtherRepeat), 0);
+  commit(repeat(10, 50));
+  bench.restart();
+  EXPECT_EQ(end_for(99, RepeatMatch::kOtherRepeat), 50);
+}
+
+TEST_F(Repeats, AGroupRemembersALimitedNumberOfClientsForAWhile) {
+  const auto consumes = [&](ReaderId reader) {
+    return end_for(reader, RepeatMatch::kOwnPosition) > 0;
+  };
+  CommitOffsets request = commit_one("g", 10);
+  request.reader = 0;
+  commit(request);
+  for (ReaderId each = 1; each <= 9; ++each) {
+    EXPECT_TRUE(consumes(0));
+    bench.ask<FetchedOffsets>(FetchOffsets{.group_id = "g", .reader = each}, 8);
+  }
+  EXPECT_FALSE(consumes(0));
+  EXPECT_TRUE(consumes(1));
+  bench.pass(11min);
+  EXPECT_FALSE(consumes(1));
+}
+
+TEST_F(Repeats, BeginWithATransaction) {
+  const Producer producer{base::ProducerId(7), base::ProducerEpoch(0)};
+  CommitOffsets copied = commit_one("g", 10);
+  copied.partitions[0].is_followed = true;
+  commit(copied);
+  CommitOffsets pending = commit_one("g", 20);
+  pending.producer = producer;
+  pending.reader = 8;
+  pending.partitions[0].may_lack_commits = true;
+  commit(pending);
+  CommitOffsets held = repeat(10, 50);
+  held.partitions[0].is_followed = true;
+  EXPECT_NE(commit(held), ErrorCode::kNone);
+  bench.ask<TransactionEnded>(EndTransaction{producer, {.commit = true}}, 0);
+  EXPECT_EQ(end_for(8, RepeatMatch::kOwnPosition), 0);
+  bench.restart();
+  EXPECT_EQ(end_for(kReader, RepeatMatch::kOtherRepeat), Repeat::kUnknownEnd);
 }
 
 TEST_F(Repeats, CreateOnlyAnOffsetThatALinkMayReplace) {

@@ -9,6 +9,8 @@
 
 namespace broker {
 
+using group::RepeatMatch;
+
 bool may_have_repeats(const meta::Image& image, const meta::Topic& topic) {
   return topic.mirror || (image.bucket() != nullptr && image.bucket()->restored_ms != 0);
 }
@@ -59,19 +61,39 @@ void RepeatSearch::on_response(base::BrokerId coordinator,
   }
 }
 
-const GroupRepeat* RepeatSearch::find(const std::string& topic, std::int32_t partition,
-                                      std::int64_t offset) const {
+std::optional<DeletedPosition> RepeatSearch::decide(const meta::Topic& topic,
+                                                    std::int32_t partition, std::int64_t offset,
+                                                    const FollowedBounds& bounds) const {
+  const auto within = [&](GroupRepeat range) {
+    range.end = limited_repeat_end(range.end, bounds);
+    return DeletedPosition{topic, std::move(range), offset, bounds.log_start};
+  };
+  const NamedPartition at{topic.name, partition};
+  const GroupRepeat* own = find(at, offset, RepeatMatch::kOwnRepeat);
+  if (own != nullptr && within(*own).continues_at_log_start()) return within(*own);
+  if (!is_complete()) return std::nullopt;
+  const GroupRepeat* other = find(at, offset, RepeatMatch::kOtherRepeat);
+  if (other == nullptr || other->end < bounds.log_start || MUTANT("link-resets-unknown-consumers"))
+    return own != nullptr ? std::optional(within(*own)) : std::nullopt;
+  const GroupRepeat* position = find(at, offset, RepeatMatch::kOwnPosition);
+  return within(position != nullptr ? *position : *other);
+}
+
+const GroupRepeat* RepeatSearch::find(const NamedPartition& partition, std::int64_t offset,
+                                      RepeatMatch match) const {
   const GroupRepeat* longest = nullptr;
-  for (auto [at, last] = repeats_.equal_range({topic, partition}); at != last; ++at) {
+  for (auto [at, last] = repeats_.equal_range(partition); at != last; ++at) {
     const GroupRepeat& each = at->second;
-    if (each.start <= offset && each.end > (longest != nullptr ? longest->end : offset))
+    if (RepeatMatch(each.match) == match && each.start <= offset &&
+        each.end > (longest != nullptr ? longest->end : offset))
       longest = &each;
   }
   return longest;
 }
 
 bool DeletedPosition::continues_at_log_start() const {
-  return log_start <= repeat.end && !MUTANT("link-resets-repeating-consumers");
+  return RepeatMatch(repeat.match) != RepeatMatch::kOwnPosition && log_start <= repeat.end &&
+         !MUTANT("link-resets-repeating-consumers");
 }
 
 // Retention may pass a slow consumer again and again, which must not fill the metadata.
@@ -89,12 +111,13 @@ std::optional<meta::Loss> DeletedPosition::new_loss(const meta::Image& image,
       .message =
           continues_at_log_start()
               ? "These records, and perhaps others of the topic, were deleted while the group may "
-                "have been repeating them. It goes on at the first record that is left, as do "
-                "other repeating groups with its client ID. Check that the results of these "
-                "records exist."
+                "have been repeating them. A consumer that was there goes on at the first record "
+                "that is left. "
+                "A Fetch names no group, so it may belong to another application. Check that the "
+                "results of these records exist."
               : "These records, and perhaps others of the topic, were deleted before the group had "
-                "committed them. The offset that it had before its move or restore is deleted too, "
-                "so its auto.offset.reset applies. Check where it is."};
+                "committed them, and it has lost its place. Consumers with its client ID follow "
+                "their auto.offset.reset. Check where they are."};
   int count = 0;
   const auto see = [&](const meta::Loss& each) {
     if (!each.is_acknowledged && each.topic_id == topic.id && each.message == loss.message)

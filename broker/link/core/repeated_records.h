@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/group/offsets/repeat.h"
 #include "broker/link/core/promotion_query.h"
 #include "common/meta/image.h"
 #include "common/meta/tier/loss.h"
@@ -29,28 +30,10 @@ std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partitio
 // are deleted, a leader tells the log's start as the promotion, and an unknown end lies below that.
 std::int64_t limited_repeat_end(std::int64_t end, const FollowedBounds& bounds);
 
-// Collects one reader's repeats from all group coordinators.
-class RepeatSearch {
- public:
-  explicit RepeatSearch(const meta::Image& image);
-
-  std::set<base::BrokerId> coordinators() const;
-  void on_response(base::BrokerId coordinator, const wire::ListGroupsResponse& response);
-  bool is_complete() const { return unsearched_.empty(); }
-  // Returns the longest repeat that includes the offset, or null.
-  const GroupRepeat* find(const std::string& topic, std::int32_t partition,
-                          std::int64_t offset) const;
-
- private:
-  std::size_t shard_count_ = 0;
-  std::map<std::size_t, base::BrokerId> unsearched_;
-  std::multimap<std::pair<std::string, std::int32_t>, GroupRepeat> repeats_;
-};
-
 // A consumer is at `offset`, which lies within the repeat and below the log's start.
 struct DeletedPosition {
   const meta::Topic& topic;
-  const GroupRepeat& repeat;
+  GroupRepeat repeat;
   std::int64_t offset = 0;
   std::int64_t log_start = 0;
 
@@ -60,6 +43,31 @@ struct DeletedPosition {
   // Returns nothing if no record is missing, or if the known losses say enough.
   std::optional<meta::Loss> new_loss(const meta::Image& image,
                                      std::span<const meta::Loss> unrecorded) const;
+};
+
+// Collects from all group coordinators the ranges that concern the sender of a Fetch.
+class RepeatSearch {
+ public:
+  explicit RepeatSearch(const meta::Image& image);
+
+  std::set<base::BrokerId> coordinators() const;
+  void on_response(base::BrokerId coordinator, const wire::ListGroupsResponse& response);
+  bool is_complete() const { return unsearched_.empty(); }
+  // Returns nothing if no repeat includes the offset, or if the decision needs further answers.
+  //
+  // A consumer may get its offset from an admin client, so no repeat can list all its consumers.
+  // It therefore applies to every client, unless that is known to be here for another group.
+  std::optional<DeletedPosition> decide(const meta::Topic& topic, std::int32_t partition,
+                                        std::int64_t offset, const FollowedBounds& bounds) const;
+
+ private:
+  // Returns the longest range that includes the offset, or null.
+  const GroupRepeat* find(const NamedPartition& partition, std::int64_t offset,
+                          group::RepeatMatch match) const;
+
+  std::size_t shard_count_ = 0;
+  std::map<std::size_t, base::BrokerId> unsearched_;
+  std::multimap<NamedPartition, GroupRepeat> repeats_;
 };
 
 }  // namespace broker

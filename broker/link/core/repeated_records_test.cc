@@ -73,8 +73,34 @@ TEST_F(LinkRepeatedRecords, ASearchFindsOnlyOffsetsWithinARepeat) {
   RepeatSearch search(*image);
   search.on_response(base::BrokerId(1), searched(true));
   for (const std::int64_t offset : {9, 10, 49, 50})
-    EXPECT_EQ(search.find("t", 0, offset) != nullptr, offset == 10 || offset == 49);
-  EXPECT_EQ(search.find("t", 1, 10), nullptr);
+    EXPECT_EQ(search.decide(*image->topic("t"), 0, offset, {60}).has_value(),
+              offset == 10 || offset == 49);
+  EXPECT_FALSE(search.decide(*image->topic("t"), 1, 10, {60}));
+}
+
+TEST_F(LinkRepeatedRecords, ARepeatAppliesUnlessTheClientIsKnownOnlyInAnotherGroup) {
+  using group::RepeatMatch;
+  RepeatSearch search(*image);
+  const auto add = [&](const char* group, RepeatMatch match, bool is_confirmed = true) {
+    repeat = {group, "t", 0, 10, 50, std::to_underlying(match)};
+    search.on_response(base::BrokerId(1), searched(is_confirmed));
+  };
+  const auto outcome = [&](std::int64_t log_start) -> std::string {
+    const auto position = search.decide(*image->topic("t"), 0, 10, {log_start});
+    if (!position) return "none";
+    return position->repeat.group_id +
+           (position->continues_at_log_start() ? " goes on" : " is reset");
+  };
+  add("g", RepeatMatch::kOtherRepeat, false);
+  EXPECT_EQ(outcome(30), "none");
+  add("g", RepeatMatch::kOtherRepeat);
+  EXPECT_EQ(outcome(30), "g goes on");
+  add("h", RepeatMatch::kOwnPosition);
+  EXPECT_EQ(outcome(30), "h is reset");
+  EXPECT_EQ(outcome(51), "none");
+  add("i", RepeatMatch::kOwnRepeat);
+  EXPECT_EQ(outcome(30), "i goes on");
+  EXPECT_EQ(outcome(51), "i is reset");
 }
 
 }  // namespace

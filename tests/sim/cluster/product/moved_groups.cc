@@ -141,8 +141,10 @@ Step commit_without_end(LedgerProducer& producer) {
 void pass_consumer(Deployment& run, Region& writable, Region& target,
                    const MovedConsumer& consumer) {
   const std::int64_t start = consumer.first_start.value_or(0);
+  // Some applications ask for the offset with one client, and fetch with another.
+  const std::string client_id = run.random.chance(1, 2) ? consumer.client_id() : "fetcher";
   const auto fetch = [&] {
-    const auto error = target.fetch(kJobs, start, consumer.client_id());
+    const auto error = target.fetch(kJobs, start, client_id);
     if (error == wire::ErrorCode::kOffsetOutOfRange)
       run.facts.wrong("auto.offset.reset applies to a consumer that the link has set back");
     return error;
@@ -155,14 +157,19 @@ void pass_consumer(Deployment& run, Region& writable, Region& target,
     fetch();
   }
   run.heal();
-  run.await("another client gets no error", [&] {
-    return target.fetch(kJobs, kFirstUnread - 1) == wire::ErrorCode::kOffsetOutOfRange ? "" : kJobs;
-  });
   run.await("the consumer is not reported", [&] {
     const auto error = fetch();
     const meta::Image& image = target.image();
     const bool is_reported = !meta::losses_of(image, image.topic(kJobs)->id, 0).empty();
     return error == wire::ErrorCode::kNone && is_reported == (start < kFirstUnread) ? "" : kJobs;
+  });
+  run.await("a consumer of another group gets no error", [&] {
+    run.insist(target, "commit for another group", [](Client& kafka) {
+      return admin::commit_seek(kafka, "other", {{{kJobs, 0}, kFirstUnread - 1}});
+    });
+    const auto error =
+        target.fetch(kJobs, kFirstUnread - 1, target.kafka.options().connection.client_id);
+    return error == wire::ErrorCode::kOffsetOutOfRange ? "" : kJobs;
   });
 }
 
