@@ -25,6 +25,12 @@ def fetch_offset_once(node: Any) -> tuple[int, int]:
     return offset, error
 
 
+def listed_offset(node: Any) -> int:
+    admin = AdminClient({"bootstrap.servers": node.bootstrap, "client.id": "enumerator"})
+    listed, = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("billing")])["billing"].result().topic_partitions
+    return listed.offset
+
+
 def first_from(node: Any, position: int, client_id: str = "wire", commits: bool = False) -> int | str:
     """Returns the first offset that a consumer gets, or "reset" if its auto.offset.reset applies."""
     consumer = Consumer({**READING, "bootstrap.servers": node.bootstrap, "group.id": "audit", "client.id": client_id,
@@ -129,12 +135,14 @@ def start_from_a_listed_offset(sites: Sites) -> None:
     sites.commands(b).run("group", "describe", "billing")
     delete_before(sites, target, 5)
     equal(first_from(target, 3), "reset", "the start before an application has got the offset")
-    admin = AdminClient({"bootstrap.servers": b, "client.id": "enumerator"})
-    listed, = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("billing")])["billing"].result().topic_partitions
-    del admin
+    equal(listed_offset(target), 2, "the listed offset")
     target.restart()
     delete_before(sites, target, 10)
-    equal(first_from(target, listed.offset), 10, "the start at the listed offset")
+    equal(first_from(target, 2), 10, "the start at the listed offset")
+    write(b, ["orders"], 20)
+    delete_before(sites, target, 30)
+    equal(listed_offset(target), 30, "the listed offset without copied records")
+    link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "application" and each["application"] == "billing"])
 
 
 def run_repeats(suite: Suite, sites: Sites) -> None:

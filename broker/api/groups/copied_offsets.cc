@@ -32,9 +32,13 @@ void refuse_for_now(const AskedOffsets& asked, group::FetchedOffset& offset,
   }
 }
 
+// Any admin client may pass the offset to a consumer, as Flink's does. Moldau's own tools do not.
+bool may_start_consumer(const AskedOffsets& asked) {
+  return asked.request.topics || !asked.wants_repeats;
+}
+
 // With an offset below the log's start, auto.offset.reset could skip the records that are left. The
-// consumer no longer notices the deleted ones, so they are reported when it asks for its
-// partitions.
+// consumer no longer notices the deleted ones, so they are reported.
 void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic& topic,
                         std::int64_t start, group::FetchedOffset& held) {
   const std::int64_t first = first_copied_offset(topic, held.at.partition);
@@ -47,7 +51,9 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
   if (is_provisional(held) && !has_lost_nothing && topic.is_mirror()) return;
   held.offset = start;
   held.leader_epoch = -1;
-  if (!asked.request.topics || has_lost_nothing) return;
+  if (has_lost_nothing || !may_start_consumer(asked) ||
+      (!asked.request.topics && topic.is_mirror()))
+    return;
   node.loss_reports->record(
       {.kind = meta::LossKind::kApplication,
        .application = asked.request.group_id,
@@ -61,11 +67,6 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
 bool may_consume(const AskedOffsets& asked, const meta::Topic& topic) {
   return asked.request.topics && asked.caller->permissions().allows(
                                      auth::Operation::kRead, auth::Resource::kTopic, topic.name);
-}
-
-// Any admin client may pass the offset to a consumer, as Flink's does. Moldau's own tools do not.
-bool may_start_consumer(const AskedOffsets& asked) {
-  return asked.request.topics || !asked.wants_repeats;
 }
 
 // A monitor should cause no write while the link is healthy.
@@ -111,7 +112,9 @@ bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& im
   const bool is_set_back =
       is_marked_as_earlier(each) ||
       each.offset >= std::min(bounds.log_start, first_copied_offset(topic, each.at.partition));
-  if (!asked.require_stable && !asked.request.topics)
+  // A listing shows the stored offset for as long as a repeat can protect a consumer there.
+  if (!asked.require_stable && !asked.request.topics &&
+      (!may_start_consumer(asked) || bounds.log_start < bounds.promotion))
     return is_set_back && may_start_consumer(asked);
   raise_to_log_start(node, asked, topic, bounds.log_start, each);
   return is_set_back;
