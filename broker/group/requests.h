@@ -89,7 +89,6 @@ struct CommitOffsets {  // OffsetCommit 2-10, after the handler took out the unk
     bool is_followed = false;       // See CommittedOffset.
     std::int64_t repeat_end = 0;    // With 0, an ordinary commit keeps the stored end.
     bool may_lack_commits = false;  // A link's offset here may be below the source's.
-    bool adds_reader = true;        // This applies to a commit with kRepeatCommitId.
   };
   std::string group_id;
   std::int32_t generation = -1;
@@ -121,7 +120,7 @@ struct FetchOffsets {  // one group of OffsetFetch 1-10
   std::optional<std::string> member_id;
   std::int32_t member_epoch = -1;
   bool is_from_link = false;
-  std::optional<ReaderId> reader;  // It is set if one of `partitions` may have repeats.
+  std::optional<ReaderId> reader;  // It may be missing if no topic can have repeats.
 };
 
 // ConsumerGroupHeartbeat 0-1 (KIP-848), with what the shard cannot know.

@@ -126,18 +126,15 @@ void extend_repeat(const AskedOffsets& asked, const meta::Topic& topic, std::int
   const group::Repeat stored =
       std::exchange(each.repeat, each.repeat.with(each.offset, end, asked.reader));
   if (each.repeat == stored) return;
-  const bool is_consumer = may_consume(asked, topic);
   const bool is_covered = stored.is_used() && stored.start <= each.offset && end <= stored.end;
-  const bool has_room = stored.readers.size() < group::Repeat::kReadersMax / 2;
-  if (!is_consumer && is_covered && (!asked.can_commit || (!has_room && end == stored.end))) return;
+  if (is_covered && !asked.can_commit && !may_consume(asked, topic)) return;
   // The metadata is used only for an overdue offset, which is not stored yet.
   repeats.partitions.push_back({.at = each.at,
                                 .topic_id = topic.id,
                                 .offset = each.offset,
                                 .metadata = std::string(kProvisionalOffsetMetadata),
                                 .is_followed = is_marked_as_earlier(each),
-                                .repeat_end = end,
-                                .adds_reader = is_consumer || has_room});
+                                .repeat_end = end});
 }
 
 // Sarama compares its offset with the log's start itself. Without members, the client may be a

@@ -92,6 +92,7 @@ group::FetchOffsets to_fetch(const Asked& asked) {
                             .member_id = asked.request.member_id,
                             .member_epoch = asked.request.member_epoch,
                             .is_from_link = asked.wants_followed};
+  if (fetch.all && !asked.wants_repeats) fetch.reader = asked.reader;
   if (fetch.all) return fetch;
   for (const auto& topic : *asked.request.topics) {
     const meta::Topic* known = asked.find(topic);

@@ -27,7 +27,7 @@ inline ReaderId reader_id_of(std::string_view user, std::string_view client_id) 
 struct Repeat {
   // The link sets the end when it has read the group's offset at the source.
   static constexpr std::int64_t kUnknownEnd = INT64_MAX;
-  // A full list stands for every client. Admin clients that only list offsets fill half of it.
+  // A full list stands for every client.
   static constexpr std::size_t kReadersMax = 16;
 
   std::int64_t start = 0;
