@@ -33,6 +33,8 @@ class Group {
 
   // Returns whether the state is Empty. Only such a group can be deleted or expire.
   virtual bool is_empty() const = 0;
+  // Returns whether a member has this result of member_reader_id_of().
+  virtual bool has_member(ReaderId reader) const = 0;
   // Returns whether a client has been given a member ID and has not joined with it yet.
   virtual bool has_pending_members() const { return false; }
 

@@ -2,6 +2,7 @@
 // (KIP-345). `MemberType` has the fields `id` and `instance_id`.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -24,6 +25,18 @@ class GroupWithMembers : public Group {
   const MemberType* find_static(std::string_view instance_id) const {
     const auto found = static_members.find(instance_id);
     return found == static_members.end() ? nullptr : find(found->second);
+  }
+
+  bool has_member(ReaderId reader) const override {
+    const auto matches = [&](const auto& client) {
+      return member_reader_id_of(client.client_host, client.client_id) == reader;
+    };
+    return std::ranges::any_of(members, [&](const auto& each) {
+      if constexpr (requires { each.second.client_id; })
+        return matches(each.second);
+      else
+        return matches(each.second.metadata);
+    });
   }
 
   // Returns UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID unless the IDs name one current member.

@@ -144,6 +144,7 @@ struct ListGroups {
 struct FindRepeats {
   std::shared_ptr<const std::set<std::string>> topics;  // It is never null.
   ReaderId reader = 0;
+  ReaderId member = 0;
 };
 struct DescribeGroup {
   std::string group_id;

@@ -19,12 +19,14 @@ RepeatLookup::RepeatLookup(Node& node, base::Random random, io::Net* in_process)
     : node_(node), peers_(node, random, "repeat-lookup", in_process) {}
 
 void RepeatLookup::run(Reactor& reactor, const std::set<std::string>& topics,
-                       group::ReaderId reader, Done done) {
-  const auto round = std::make_shared<Round>(RepeatSearch(*node_.image()), std::move(done));
+                       const group::Fetcher& fetcher, Done done) {
+  const auto round =
+      std::make_shared<Round>(RepeatSearch(*node_.image(), fetcher.client_id), std::move(done));
   // The filter keeps an earlier release from listing its groups.
   const wire::ListGroupsRequest request{.states_filter = {"none"},
                                         .moldau_repeat_topics = {topics.begin(), topics.end()},
-                                        .moldau_reader = reader};
+                                        .moldau_reader = fetcher.reader,
+                                        .moldau_member = fetcher.member};
   for (const base::BrokerId coordinator : round->search.coordinators()) {
     ++round->missing;
     peers_.call<wire::ListGroupsResponse>(

@@ -21,7 +21,7 @@ class RepeatLookup {
 
   // This must be called on `reactor`. It calls `done` there, from within or after at most three
   // seconds.
-  void run(Reactor& reactor, const std::set<std::string>& topics, group::ReaderId reader,
+  void run(Reactor& reactor, const std::set<std::string>& topics, const group::Fetcher& fetcher,
            Done done);
   // Stores the loss of the deleted records, if one is needed. Any thread may call it.
   void report(const DeletedPosition& position);

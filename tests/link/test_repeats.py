@@ -66,7 +66,7 @@ def pass_a_group_that_was_set_back(sites: Sites) -> None:
     target.restart()
     delete_before(sites, target, 10)
     equal((first_from(target, 3), first_from(target, 3, "unknown")), (10, 10), "the starts of two clients")
-    loss, = link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "repeated"])
+    loss, = link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "repeated" and each["application"] != "client.id=unknown"])
     equal((loss["application"], loss["start_offset"], loss["end_offset"]), ("billing", 3, 10), "the loss")
     equal(first_from(target, 3, "audit", commits=True), "reset", "the start of another group")
     commit(b, "billing", "orders", [4])

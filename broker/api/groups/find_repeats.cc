@@ -44,7 +44,8 @@ void find_repeats(Context& context, const wire::ListGroupsRequest& request,
     return reply({.error_code = wire::ErrorCode::kClusterAuthorizationFailed});
   const auto& names = request.moldau_repeat_topics;
   const group::FindRepeats search{
-      std::make_shared<std::set<std::string>>(names.begin(), names.end()), request.moldau_reader};
+      std::make_shared<std::set<std::string>>(names.begin(), names.end()), request.moldau_reader,
+      request.moldau_member};
   context.node.groups->ask_all(
       nameless_caller(context), search,
       [&node = context.node, &reactor = context.reactor,

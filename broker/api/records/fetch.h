@@ -72,7 +72,7 @@ class FetchOperation final : public PartitionListener,
   bool is_overtaken() const;
   // Reads all partitions anew within the limits.
   void read();
-  static std::optional<group::ReaderId> application_of(const Context& context);
+  static std::optional<group::Fetcher> application_of(const Context& context);
   tier::TieredReader::Outcome on_out_of_range(Item& item, const ReadRequest& request);
   void look_up_repeats();
   tier::TieredReader::Outcome read_from_log_start(Item& item, ReadRequest request);
@@ -111,7 +111,7 @@ class FetchOperation final : public PartitionListener,
   std::string listener_;
   const Permit may_;
   const bool is_impostor_;  // it says that it follows, and is no broker
-  const std::optional<group::ReaderId> application_;
+  const std::optional<group::Fetcher> application_;
   // The application is below the log's start in these topics. They are looked up only once.
   std::set<std::string> passed_topics_;
   std::optional<RepeatSearch> repeats_;

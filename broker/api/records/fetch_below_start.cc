@@ -39,13 +39,16 @@ std::optional<base::Bytes> hide_deleted_records(const io::FileSlice& slice, base
 
 // Returns nothing for brokers, links, the command line and the gateway, which handle the error
 // without skipping. Brokers send no software name, but applications with such a new Fetch do.
-std::optional<group::ReaderId> FetchOperation::application_of(const Context& context) {
+std::optional<group::Fetcher> FetchOperation::application_of(const Context& context) {
   constexpr std::int16_t kBrokerVersionMin = 12;
+  constexpr std::size_t kNamedClientBytesMax = 255;
   const std::string& software = context.use.software_name;
   if (software.starts_with("moldau") ||
       (software == "unknown" && context.version >= kBrokerVersionMin && context.caller.is_peer()))
     return std::nullopt;
-  return group::reader_id_of(context.caller.user(), context.client_id);
+  return group::Fetcher{group::reader_id_of(context.caller.user(), context.client_id),
+                        group::member_reader_id_of(context.peer.host, context.client_id),
+                        std::string(context.client_id.substr(0, kNamedClientBytesMax))};
 }
 
 tier::TieredReader::Outcome FetchOperation::on_out_of_range(Item& item,

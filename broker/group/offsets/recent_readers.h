@@ -23,11 +23,10 @@ class RecentReaders {
     seen_.push_back({reader, now});
   }
 
-  // A member may be stuck for long without a commit. Another client counts as stopped by then.
-  bool contains(ReaderId reader, base::Instant now, bool has_members) const {
+  bool contains(ReaderId reader, base::Instant now) const {
     constexpr std::chrono::minutes kIdleMax{10};
     const auto found = std::ranges::find(seen_, reader, &Seen::reader);
-    return found != seen_.end() && (has_members || now - found->at <= kIdleMax);
+    return found != seen_.end() && now - found->at <= kIdleMax;
   }
 
  private:

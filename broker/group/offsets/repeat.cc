@@ -99,7 +99,8 @@ FoundRepeats OffsetRules::find_repeats(const Call& call, const FindRepeats& requ
       if (!request.topics->contains(topic)) continue;
       const Group* group = groups_.find(group_id);
       const bool consumes =
-          group != nullptr && group->readers.contains(request.reader, call.now, !group->is_empty());
+          group != nullptr &&
+          (group->readers.contains(request.reader, call.now) || group->has_member(request.member));
       const std::string name = group_id.substr(0, kNamedGroupBytesMax);
       for (const auto& [index, value] : partitions) {
         if (consumes && value.offset >= 0)

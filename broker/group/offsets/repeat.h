@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -23,6 +24,17 @@ inline ReaderId reader_id_of(std::string_view user, std::string_view client_id) 
   const std::uint32_t of_user = ~base::crc32c(base::as_bytes(user));
   return static_cast<ReaderId>(base::crc32c(base::as_bytes(client_id), of_user));
 }
+
+// Groups store the hosts of their members, but not their users.
+inline ReaderId member_reader_id_of(std::string_view host, std::string_view client_id) {
+  return reader_id_of(host.substr(host.starts_with('/') ? 1 : 0), client_id);
+}
+
+struct Fetcher {
+  ReaderId reader = 0;
+  ReaderId member = 0;
+  std::string client_id;
+};
 
 struct Repeat {
   // The link sets the end when it has read the group's offset at the source.

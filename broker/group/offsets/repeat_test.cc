@@ -24,7 +24,8 @@ class Repeats : public ::testing::Test {
   // Returns the end of the range with that match, or 0.
   std::int64_t end_for(ReaderId reader = kReader, RepeatMatch match = RepeatMatch::kOwnRepeat,
                        const std::string& topic = "t") {
-    const FindRepeats search{std::make_shared<std::set<std::string>>(std::set{topic}), reader};
+    const FindRepeats search{std::make_shared<std::set<std::string>>(std::set{topic}), reader,
+                             reader};
     const auto all = bench.ask<FoundRepeats>(search, 4).entries;
     const auto found = std::ranges::find(all, match, &FoundRepeats::Entry::match);
     return found == all.end() ? 0 : found->end;
@@ -132,6 +133,13 @@ TEST_F(Repeats, AGroupRemembersALimitedNumberOfClientsForAWhile) {
   EXPECT_TRUE(consumes(1));
   bench.pass(11min);
   EXPECT_FALSE(consumes(1));
+}
+
+TEST_F(Repeats, AMemberIsKnownByItsHostAndClientId) {
+  commit(commit_one("g", 10));
+  bench.send(join("g"), 3);
+  EXPECT_GT(end_for(member_reader_id_of("127.0.0.1", "client"), RepeatMatch::kOwnPosition), 0);
+  EXPECT_EQ(end_for(member_reader_id_of("127.0.0.2", "client"), RepeatMatch::kOwnPosition), 0);
 }
 
 TEST_F(Repeats, BeginWithATransaction) {

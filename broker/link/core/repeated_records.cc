@@ -34,7 +34,8 @@ std::int64_t limited_repeat_end(std::int64_t end, const FollowedBounds& bounds) 
   return is_deleted ? bounds.log_start - 1 : std::min(end, bounds.promotion);
 }
 
-RepeatSearch::RepeatSearch(const meta::Image& image) {
+RepeatSearch::RepeatSearch(const meta::Image& image, std::string client_id)
+    : client_id_(std::move(client_id)) {
   const meta::Topic* offsets = image.topic(meta::kCoordinatorTopics[0]);
   if (offsets == nullptr) return;
   for (const meta::Partition& each : offsets->partitions) unsearched_[shard_count_++] = each.leader;
@@ -75,8 +76,11 @@ std::optional<DeletedPosition> RepeatSearch::decide(const meta::Topic& topic,
   const GroupRepeat* other = find(at, offset, RepeatMatch::kOtherRepeat);
   if (other == nullptr || other->end < bounds.log_start || MUTANT("link-resets-unknown-consumers"))
     return own != nullptr ? std::optional(within(*own)) : std::nullopt;
-  const GroupRepeat* position = find(at, offset, RepeatMatch::kOwnPosition);
-  return within(position != nullptr ? *position : *other);
+  if (const GroupRepeat* position = find(at, offset, RepeatMatch::kOwnPosition))
+    return within(*position);
+  DeletedPosition of_unknown_group = within(*other);
+  of_unknown_group.repeat.group_id = "client.id=" + client_id_;
+  return of_unknown_group;
 }
 
 const GroupRepeat* RepeatSearch::find(const NamedPartition& partition, std::int64_t offset,
@@ -108,16 +112,14 @@ std::optional<meta::Loss> DeletedPosition::new_loss(const meta::Image& image,
       .start = base::Offset(std::max(offset, first_copied_offset(topic, repeat.partition))),
       .end = base::Offset(log_start),
       .application = repeat.group_id,
-      .message =
-          continues_at_log_start()
-              ? "These records, and perhaps others of the topic, were deleted while the group may "
-                "have been repeating them. A consumer that was there goes on at the first record "
-                "that is left. "
-                "A Fetch names no group, so it may belong to another application. Check that the "
-                "results of these records exist."
-              : "These records, and perhaps others of the topic, were deleted before the group had "
-                "committed them, and it has lost its place. Consumers with its client ID follow "
-                "their auto.offset.reset. Check where they are."};
+      .message = continues_at_log_start()
+                     ? "These records, and perhaps others of the topic, were deleted while the "
+                       "application may have been repeating them. It goes on at the first record "
+                       "that is left, as do other consumers with its client ID. Check that the "
+                       "results of these records exist."
+                     : "These records, and perhaps others of the topic, were deleted before the "
+                       "application had committed them, so it has lost its place. Consumers with "
+                       "its client ID follow their auto.offset.reset. Check where they are."};
   int count = 0;
   const auto see = [&](const meta::Loss& each) {
     if (!each.is_acknowledged && each.topic_id == topic.id && each.message == loss.message)

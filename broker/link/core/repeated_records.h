@@ -48,7 +48,7 @@ struct DeletedPosition {
 // Collects from all group coordinators the ranges that concern the sender of a Fetch.
 class RepeatSearch {
  public:
-  explicit RepeatSearch(const meta::Image& image);
+  RepeatSearch(const meta::Image& image, std::string client_id);
 
   std::set<base::BrokerId> coordinators() const;
   void on_response(base::BrokerId coordinator, const wire::ListGroupsResponse& response);
@@ -65,6 +65,7 @@ class RepeatSearch {
   const GroupRepeat* find(const NamedPartition& partition, std::int64_t offset,
                           group::RepeatMatch match) const;
 
+  std::string client_id_;
   std::size_t shard_count_ = 0;
   std::map<std::size_t, base::BrokerId> unsearched_;
   std::multimap<NamedPartition, GroupRepeat> repeats_;

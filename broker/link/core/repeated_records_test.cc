@@ -54,7 +54,7 @@ TEST_F(LinkRepeatedRecords, EachGroupGetsOneLossOfEachOutcome) {
 }
 
 TEST_F(LinkRepeatedRecords, ASearchNeedsEveryShard) {
-  RepeatSearch search(*image);
+  RepeatSearch search(*image, "job");
   const base::BrokerId leader = image->partition("__consumer_offsets", 0)->leader;
   wire::ListGroupsResponse grown = searched(true);
   grown.moldau_shards.emplace_back();
@@ -70,7 +70,7 @@ TEST_F(LinkRepeatedRecords, ASearchNeedsEveryShard) {
 }
 
 TEST_F(LinkRepeatedRecords, ASearchFindsOnlyOffsetsWithinARepeat) {
-  RepeatSearch search(*image);
+  RepeatSearch search(*image, "job");
   search.on_response(base::BrokerId(1), searched(true));
   for (const std::int64_t offset : {9, 10, 49, 50})
     EXPECT_EQ(search.decide(*image->topic("t"), 0, offset, {60}).has_value(),
@@ -80,7 +80,7 @@ TEST_F(LinkRepeatedRecords, ASearchFindsOnlyOffsetsWithinARepeat) {
 
 TEST_F(LinkRepeatedRecords, ARepeatAppliesUnlessTheClientIsKnownOnlyInAnotherGroup) {
   using group::RepeatMatch;
-  RepeatSearch search(*image);
+  RepeatSearch search(*image, "job");
   const auto add = [&](const char* group, RepeatMatch match, bool is_confirmed = true) {
     repeat = {group, "t", 0, 10, 50, std::to_underlying(match)};
     search.on_response(base::BrokerId(1), searched(is_confirmed));
@@ -94,7 +94,7 @@ TEST_F(LinkRepeatedRecords, ARepeatAppliesUnlessTheClientIsKnownOnlyInAnotherGro
   add("g", RepeatMatch::kOtherRepeat, false);
   EXPECT_EQ(outcome(30), "none");
   add("g", RepeatMatch::kOtherRepeat);
-  EXPECT_EQ(outcome(30), "g goes on");
+  EXPECT_EQ(outcome(30), "client.id=job goes on");
   add("h", RepeatMatch::kOwnPosition);
   EXPECT_EQ(outcome(30), "h is reset");
   EXPECT_EQ(outcome(51), "none");

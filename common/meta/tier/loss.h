@@ -56,7 +56,7 @@ struct Loss {
   std::int32_t partition = -1;  // It is -1 if the loss concerns no single partition.
   base::Offset start{0};
   base::Offset end = kUnknownEnd;
-  std::string application;  // This is the ID of a group, or empty.
+  std::string application;  // This is the ID of a group, "client.id=ID", or empty.
   // It says what happened and what to do. Reports with different messages are different losses.
   std::string message;
   base::WallMs time_ms = 0;
