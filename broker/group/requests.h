@@ -87,7 +87,7 @@ struct CommitOffsets {  // OffsetCommit 2-10, after the handler took out the unk
     std::int32_t leader_epoch = -1;
     std::string metadata;
     bool is_followed = false;       // See CommittedOffset.
-    std::int64_t repeat_end = 0;    // With 0, an ordinary commit keeps the stored end.
+    std::int64_t repeat_end = 0;    // With 0, a client's commit keeps the stored end.
     bool may_lack_commits = false;  // A link's offset here may be below the source's.
   };
   std::string group_id;

@@ -128,13 +128,14 @@ void extend_repeat(const AskedOffsets& asked, const meta::Topic& topic, std::int
   if (each.repeat == stored) return;
   const bool is_covered = stored.is_used() && stored.start <= each.offset && end <= stored.end;
   if (is_covered && !asked.can_commit && !may_consume(asked, topic)) return;
-  // The metadata is used only for an overdue offset, which is not stored yet.
+  // The metadata is used only for an overdue offset, which is not stored yet. An unchanged end is
+  // left out, because another request may have changed it meanwhile.
   repeats.partitions.push_back({.at = each.at,
                                 .topic_id = topic.id,
                                 .offset = each.offset,
                                 .metadata = std::string(kProvisionalOffsetMetadata),
                                 .is_followed = is_marked_as_earlier(each),
-                                .repeat_end = end});
+                                .repeat_end = end == stored.end ? 0 : end});
 }
 
 // Sarama compares its offset with the log's start itself. Without members, the client may be a

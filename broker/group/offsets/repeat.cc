@@ -61,7 +61,9 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
                                                                 .metadata = each.metadata,
                                                                 .commit_ms = turn.wall_ms,
                                                                 .topic_id = each.topic_id};
-    value.repeat = value.repeat.with(each.offset, each.repeat_end, request.reader);
+    const bool keeps_end = request.reader && each.repeat_end == 0;
+    value.repeat = value.repeat.with(each.offset, keeps_end ? value.repeat.end : each.repeat_end,
+                                     request.reader);
     if (is_unstable) {
       // A record would win over the open transaction's, so the group's next commit writes this.
       store_.set_repeat(request.group_id, each.at, value.repeat);

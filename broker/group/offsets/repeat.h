@@ -45,6 +45,8 @@ struct Repeat {
   std::int64_t start = 0;
   std::int64_t end = 0;
   std::vector<ReaderId> readers;  // They have fetched or committed the group's offset.
+  // While the end is unknown, this is the last known one. The source may have been reset since.
+  std::int64_t earlier_end = 0;
 
   bool is_empty() const { return start >= end; }
   // No consumer can be within the repeat before a client has got the offset.
@@ -54,7 +56,9 @@ struct Repeat {
   }
   // Returns the repeat with another end, given that the reader is at `offset`.
   Repeat with(std::int64_t offset, std::int64_t new_end, std::optional<ReaderId> reader) const {
-    Repeat next{is_used() ? std::min(start, offset) : offset, new_end, readers};
+    Repeat next{is_used() ? std::min(start, offset) : offset, std::max(new_end, earlier_end),
+                readers};
+    if (new_end == kUnknownEnd) next.earlier_end = end == kUnknownEnd ? earlier_end : end;
     if (next.start < 0 || next.is_empty()) return {};
     if (reader && !has_reader(*reader)) next.readers.push_back(*reader);
     return next;

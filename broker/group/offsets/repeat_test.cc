@@ -96,6 +96,17 @@ TEST_F(Repeats, EndIfTheSourceHadTheSameOffset) {
   EXPECT_EQ(offsets().at(0).repeat, Repeat());
 }
 
+TEST_F(Repeats, KeepAKnownEndWhenAnotherClientStarts) {
+  commit(commit_one("g", 10));
+  commit(repeat(10, 50));
+  commit(repeat(10, Repeat::kUnknownEnd, 8));
+  commit(repeat(10, 0, 9));
+  bench.restart();
+  EXPECT_EQ(end_for(9), Repeat::kUnknownEnd);
+  commit(repeat(10, 20));
+  EXPECT_EQ(end_for(), 50);
+}
+
 TEST_F(Repeats, KnowTheirReadersUntilTheListIsFull) {
   commit(commit_one("g", 10));
   for (ReaderId each = 1; each <= 16; ++each) {
