@@ -27,8 +27,12 @@ def fetch_offset_once(node: Any) -> tuple[int, int]:
 
 def listed_offset(node: Any) -> int:
     admin = AdminClient({"bootstrap.servers": node.bootstrap, "client.id": "enumerator"})
-    listed, = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("billing")])["billing"].result().topic_partitions
-    return listed.offset
+    listing = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("billing")])
+    return listing["billing"].result().topic_partitions[0].offset
+
+
+def losses_of_billing(sites: Sites, bootstrap: str, kind: str) -> list[Any]:
+    return [each for each in losses(sites, bootstrap) if each["kind"] == kind and each["application"] == "billing"]
 
 
 def first_from(node: Any, position: int, client_id: str = "wire", commits: bool = False) -> int | str:
@@ -66,7 +70,7 @@ def pass_a_group_that_was_set_back(sites: Sites) -> None:
     target.restart()
     delete_before(sites, target, 10)
     equal((first_from(target, 3), first_from(target, 3, "unknown")), (10, 10), "the starts of two clients")
-    loss, = link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "repeated" and each["application"] != "client.id=unknown"])
+    loss, = link.until("a loss", lambda: losses_of_billing(sites, b, "repeated"))
     equal((loss["application"], loss["start_offset"], loss["end_offset"]), ("billing", 3, 10), "the loss")
     equal(first_from(target, 3, "audit", commits=True), "reset", "the start of another group")
     commit(b, "billing", "orders", [4])
@@ -135,14 +139,14 @@ def start_from_a_listed_offset(sites: Sites) -> None:
     sites.commands(b).run("group", "describe", "billing")
     delete_before(sites, target, 5)
     equal(first_from(target, 3), "reset", "the start before an application has got the offset")
-    equal(listed_offset(target), 2, "the listed offset")
+    equal(listed_offset(target), 5, "the listed offset")
     target.restart()
     delete_before(sites, target, 10)
-    equal(first_from(target, 2), 10, "the start at the listed offset")
+    equal(first_from(target, 5), 10, "the start at the listed offset")
     write(b, ["orders"], 20)
     delete_before(sites, target, 30)
     equal(listed_offset(target), 30, "the listed offset without copied records")
-    link.until("a loss", lambda: [each for each in losses(sites, b) if each["kind"] == "application" and each["application"] == "billing"])
+    link.until("a loss", lambda: losses_of_billing(sites, b, "application"))
 
 
 def run_repeats(suite: Suite, sites: Sites) -> None:

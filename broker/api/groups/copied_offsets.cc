@@ -112,9 +112,9 @@ bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& im
   const bool is_set_back =
       is_marked_as_earlier(each) ||
       each.offset >= std::min(bounds.log_start, first_copied_offset(topic, each.at.partition));
-  // A listing shows the stored offset for as long as a repeat can protect a consumer there.
+  // While the link can still raise the offset, a listing shows the stored one.
   if (!asked.require_stable && !asked.request.topics &&
-      (!may_start_consumer(asked) || bounds.log_start < bounds.promotion))
+      (!may_start_consumer(asked) || topic.is_mirror()))
     return is_set_back && may_start_consumer(asked);
   raise_to_log_start(node, asked, topic, bounds.log_start, each);
   return is_set_back;
