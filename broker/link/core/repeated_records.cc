@@ -1,15 +1,23 @@
 #include "broker/link/core/repeated_records.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
+#include <string_view>
 
 #include "common/base/mutant.h"
 #include "common/meta/link_pattern.h"
+#include "common/meta/reportable_text.h"
 #include "common/meta/tier/bucket.h"
 
 namespace broker {
+namespace {
 
 using group::RepeatMatch;
+
+constexpr std::string_view kClientLossPrefix = "client.id=";
+
+}  // namespace
 
 bool may_have_repeats(const meta::Image& image, const meta::Topic& topic) {
   return topic.mirror || (image.bucket() != nullptr && image.bucket()->restored_ms != 0);
@@ -79,7 +87,7 @@ std::optional<DeletedPosition> RepeatSearch::decide(const meta::Topic& topic,
   if (const GroupRepeat* position = find(at, offset, RepeatMatch::kOwnPosition))
     return within(*position);
   DeletedPosition of_unknown_group = within(*other);
-  of_unknown_group.repeat.group_id = "client.id=" + client_id_;
+  of_unknown_group.repeat.group_id = std::string(kClientLossPrefix) + client_id_;
   return of_unknown_group;
 }
 
@@ -103,7 +111,7 @@ bool DeletedPosition::continues_at_log_start() const {
 // Retention may pass a slow consumer again and again, which must not fill the metadata.
 std::optional<meta::Loss> DeletedPosition::new_loss(const meta::Image& image,
                                                     std::span<const meta::Loss> unrecorded) const {
-  constexpr int kGroupsPerTopicMax = 16;
+  constexpr std::size_t kNamesPerTopicMax = 16;
   const meta::Loss loss{
       .kind = meta::LossKind::kRepeated,
       .topic = topic.name,
@@ -120,14 +128,19 @@ std::optional<meta::Loss> DeletedPosition::new_loss(const meta::Image& image,
                      : "These records, and perhaps others of the topic, were deleted before the "
                        "application had committed them, so it has lost its place. Consumers with "
                        "its client ID follow their auto.offset.reset. Check where they are."};
-  int count = 0;
+  std::set<std::string_view> named;
+  // One parallel job has many client IDs, which must leave room for the groups.
+  const bool is_of_client = loss.application.starts_with(kClientLossPrefix);
   const auto see = [&](const meta::Loss& each) {
-    if (!each.is_acknowledged && each.topic_id == topic.id && each.message == loss.message)
-      count += each.application == loss.application ? kGroupsPerTopicMax : 1;
+    if (!each.is_acknowledged && each.topic_id == topic.id && each.message == loss.message &&
+        each.application.starts_with(kClientLossPrefix) == is_of_client)
+      named.insert(each.application);
   };
   for (const auto& [id, each] : image.losses()) see(*each);
   std::ranges::for_each(unrecorded, see);
-  if (loss.start >= loss.end || count >= kGroupsPerTopicMax) return std::nullopt;
+  if (loss.start >= loss.end || named.size() >= kNamesPerTopicMax ||
+      named.contains(meta::reportable_text(loss.application, meta::kLossTextBytesMax)))
+    return std::nullopt;
   return loss;
 }
 

@@ -50,6 +50,9 @@ TEST_F(LinkRepeatedRecords, EachGroupGetsOneLossOfEachOutcome) {
   repeat.group_id = "other";
   EXPECT_TRUE(below(40).new_loss(*image, losses));
   losses.resize(16, meta::Loss(losses[0]));
+  for (int i = 0; meta::Loss & each : losses) each.application = "client.id=" + std::to_string(i++);
+  EXPECT_TRUE(below(40).new_loss(*image, losses));
+  repeat.group_id = "client.id=16";
   EXPECT_FALSE(below(40).new_loss(*image, losses));
 }
 
