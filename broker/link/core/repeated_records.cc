@@ -17,6 +17,14 @@ using group::RepeatMatch;
 
 constexpr std::string_view kClientLossPrefix = "client.id=";
 
+// Many applications share these IDs. The Java consumer's default includes its group.
+bool is_default_client_id(std::string_view id) {
+  constexpr auto kPrefixes = std::to_array<std::string_view>(
+      {"rdkafka", "sarama", "kafkajs", "kafka-python-", "aiokafka-", "kgo"});
+  return id.empty() ||
+         std::ranges::any_of(kPrefixes, [&](auto each) { return id.starts_with(each); });
+}
+
 }  // namespace
 
 bool may_have_repeats(const meta::Image& image, const meta::Topic& topic) {
@@ -84,7 +92,9 @@ std::optional<DeletedPosition> RepeatSearch::decide(const meta::Topic& topic,
   const GroupRepeat* other = find(at, offset, RepeatMatch::kOtherRepeat);
   if (other == nullptr || other->end < bounds.log_start || MUTANT("link-resets-unknown-consumers"))
     return own != nullptr ? std::optional(within(*own)) : std::nullopt;
-  if (const GroupRepeat* position = find(at, offset, RepeatMatch::kOwnPosition))
+  const GroupRepeat* position = find(at, offset, RepeatMatch::kOwnPosition);
+  if (position != nullptr &&
+      (!is_default_client_id(client_id_) || (offset == position->start && offset != other->start)))
     return within(*position);
   DeletedPosition of_unknown_group = within(*other);
   of_unknown_group.repeat.group_id = std::string(kClientLossPrefix) + client_id_;

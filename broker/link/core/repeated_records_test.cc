@@ -106,5 +106,17 @@ TEST_F(LinkRepeatedRecords, ARepeatAppliesUnlessTheClientIsKnownOnlyInAnotherGro
   EXPECT_EQ(outcome(51), "i is reset");
 }
 
+TEST_F(LinkRepeatedRecords, ADefaultClientIdBelongsToAnotherGroupOnlyAtItsOffset) {
+  RepeatSearch search(*image, "kafka-python-2.2.15");
+  repeat.match = std::to_underlying(group::RepeatMatch::kOtherRepeat);
+  search.on_response(base::BrokerId(1), searched(true));
+  repeat = {"h", "t", 0, 20, INT64_MAX, std::to_underlying(group::RepeatMatch::kOwnPosition)};
+  search.on_response(base::BrokerId(1), searched(true));
+  for (const std::int64_t offset : {19, 20, 21}) {
+    const auto position = search.decide(*image->topic("t"), 0, offset, {30});
+    EXPECT_EQ(position && position->continues_at_log_start(), offset != 20);
+  }
+}
+
 }  // namespace
 }  // namespace broker
