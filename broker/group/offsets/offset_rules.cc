@@ -140,7 +140,7 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
   }
 
   if (const auto removed = removed_by(request); group != nullptr && !removed.empty()) {
-    remove(*group, removed, turn);
+    remove_followed(*group, removed, turn);
     log_.answer_after(group->last_append, call.token, answer_for_all(request, ErrorCode::kNone),
                       turn);
     return true;
@@ -214,6 +214,7 @@ void OffsetRules::fetch(const Call& call, const FetchOffsets& request, Turn& tur
   if (request.all) {
     for (const auto& [topic, partitions] : offsets.committed) {
       for (const auto& [partition, value] : partitions) {
+        if (value.is_followed && value.offset < 0) continue;  // Only its repeat is left.
         put(topic, partition, value);
         mark_unstable(request, offsets, response.partitions.back());
       }

@@ -54,6 +54,8 @@ class OffsetRules {
   wire::ErrorCode check_commit(const Call& call, const CommitOffsets& request,
                                const Group* group) const;
   static bool has_too_many_id_bytes(const CommitOffsets& request);
+  void remove_followed(Group& group, std::vector<TopicPartition> partitions, Turn& turn);
+  void store(Group& group, const std::map<TopicPartition, CommittedOffset>& values, Turn& turn);
   Repeat repeat_after(const CommitOffsets& request,
                       const CommitOffsets::Partition& partition) const;
   void remove(Group& group, const std::vector<TopicPartition>& partitions, Turn& turn);

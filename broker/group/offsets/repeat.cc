@@ -10,26 +10,66 @@
 #include "common/base/mutant.h"
 
 namespace broker::group {
+namespace {
+
+// The marks of the offsets that a link holds back begin alike (promotion_query.h).
+bool has_link_mark(const CommittedOffset& value) { return value.metadata.starts_with("moldau-"); }
+
+}  // namespace
 
 Repeat OffsetRules::repeat_after(const CommitOffsets& request,
                                  const CommitOffsets::Partition& partition) const {
   const CommittedOffset* stored =
       store_.of(request.group_id).find(partition.at, partition.topic_id);
   const Repeat before = stored != nullptr ? stored->repeat : Repeat();
-  // OffsetFetch cannot tell every consumer from a monitor, but its first commit does. The marks of
-  // the offsets that a link holds back begin alike (promotion_query.h).
+  // OffsetFetch cannot tell every consumer from a monitor, but its first commit does.
   const bool begins = request.reader && stored != nullptr && stored->is_followed &&
                       !partition.is_followed &&
                       (before.end <= stored->offset || !before.is_used()) &&
-                      (partition.may_lack_commits || stored->metadata.starts_with("moldau-"));
+                      (partition.may_lack_commits || has_link_mark(*stored));
   const std::int64_t end =
       begins ? Repeat::kUnknownEnd : std::max(before.end, partition.repeat_end);
   // A link's commit does not move the consumers that are already running.
   if (!partition.is_followed && (partition.offset >= end || MUTANT("group-forgets-repeats")))
     return {};
   // A producer fetches nothing, so it only shows that the repeat is used.
-  return before.with(partition.offset, end,
-                     request.producer && before.is_used() ? std::nullopt : request.reader);
+  Repeat after = before.with(partition.offset, end,
+                             request.producer && before.is_used() ? std::nullopt : request.reader);
+  after.has_commits |= request.reader && !partition.is_followed && after.is_used();
+  return after;
+}
+
+// The source has deleted these offsets, but consumers may be running here. So a used repeat stays
+// without its offset, and an offset that has replaced the group's own becomes the group's.
+void OffsetRules::remove_followed(Group& group, std::vector<TopicPartition> partitions,
+                                  Turn& turn) {
+  std::map<TopicPartition, CommittedOffset> kept;
+  for (const TopicPartition& at : partitions) {
+    const CommittedOffset* stored = store_.of(group.id).find(at);
+    if (stored == nullptr || !stored->repeat.is_used()) continue;
+    CommittedOffset& value = kept[at] = {.is_followed = !stored->repeat.has_commits,
+                                         .commit_ms = turn.wall_ms,
+                                         .topic_id = stored->topic_id,
+                                         .repeat = stored->repeat};
+    if (value.is_followed) continue;
+    value.offset = stored->offset;
+    if (!has_link_mark(*stored)) value.metadata = stored->metadata;
+  }
+  store(group, kept, turn);
+  std::erase_if(partitions, [&](const auto& at) { return kept.contains(at); });
+  if (!partitions.empty()) remove(group, partitions, turn);
+}
+
+void OffsetRules::store(Group& group, const std::map<TopicPartition, CommittedOffset>& values,
+                        Turn& turn) {
+  if (values.empty()) return;
+  std::vector<Record> records;
+  records.reserve(values.size());
+  for (const auto& [at, value] : values) records.push_back(encode_offset(group.id, at, value));
+  group.logged = true;
+  std::vector<OffsetStore::Commit> commits(values.begin(), values.end());
+  store_.put(group.id, std::nullopt, commits);
+  log_.append_in_parts(group, std::move(records), turn);
 }
 
 // A missing offset is created only if it has a link's mark, which lets the link replace it.
@@ -55,12 +95,15 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
       error = ErrorCode::kUnknownMemberId;
       continue;
     }
-    CommittedOffset value = stored != nullptr ? *stored
-                                              : CommittedOffset{.offset = each.offset,
-                                                                .is_followed = true,
-                                                                .metadata = each.metadata,
-                                                                .commit_ms = turn.wall_ms,
-                                                                .topic_id = each.topic_id};
+    CommittedOffset value = stored != nullptr ? *stored : CommittedOffset();
+    if (value.offset < 0 && may_create) {
+      value = {.offset = each.offset,
+               .is_followed = true,
+               .metadata = each.metadata,
+               .commit_ms = turn.wall_ms,
+               .topic_id = each.topic_id,
+               .repeat = value.repeat};
+    }
     const bool keeps_end = request.reader && each.repeat_end == 0;
     value.repeat = value.repeat.with(each.offset, keeps_end ? value.repeat.end : each.repeat_end,
                                      request.reader);
@@ -71,17 +114,7 @@ void OffsetRules::commit_repeats(const Call& call, const CommitOffsets& request,
       changed[each.at] = std::move(value);
     }
   }
-  if (!changed.empty()) {
-    std::vector<Record> records;
-    records.reserve(changed.size());
-    for (const auto& [at, value] : changed)
-      records.push_back(encode_offset(request.group_id, at, value));
-    Group& group = groups_.find_or_create(request.group_id);
-    group.logged = true;
-    std::vector<OffsetStore::Commit> commits(changed.begin(), changed.end());
-    store_.put(request.group_id, std::nullopt, commits);
-    log_.append_in_parts(group, std::move(records), turn);
-  }
+  if (!changed.empty()) store(groups_.find_or_create(request.group_id), changed, turn);
   log_.answer_after(log_.last_append(), call.token, std::move(response), turn);
 }
 
