@@ -115,7 +115,8 @@ ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) 
           .metadata = visible_metadata(asked, offset),
           .error_code = offset.error,
           .moldau_is_followed = asked.wants_followed && offset.is_followed,
-          .moldau_repeat_end = visible_repeat_end(asked, offset)};
+          .moldau_repeat_end = visible_repeat_end(asked, offset),
+          .moldau_has_commits = asked.wants_followed && offset.repeat.has_commits};
 }
 
 // The answers come in the order of to_fetch().

@@ -40,20 +40,17 @@ Repeat OffsetRules::repeat_after(const CommitOffsets& request,
 }
 
 // The source has deleted these offsets, but consumers may be running here. So a used repeat stays
-// without its offset, and an offset that has replaced the group's own becomes the group's.
+// without its offset.
 void OffsetRules::remove_followed(Group& group, std::vector<TopicPartition> partitions,
                                   Turn& turn) {
   std::map<TopicPartition, CommittedOffset> kept;
   for (const TopicPartition& at : partitions) {
     const CommittedOffset* stored = store_.of(group.id).find(at);
     if (stored == nullptr || !stored->repeat.is_used()) continue;
-    CommittedOffset& value = kept[at] = {.is_followed = !stored->repeat.has_commits,
-                                         .commit_ms = turn.wall_ms,
-                                         .topic_id = stored->topic_id,
-                                         .repeat = stored->repeat};
-    if (value.is_followed) continue;
-    value.offset = stored->offset;
-    if (!has_link_mark(*stored)) value.metadata = stored->metadata;
+    kept[at] = {.is_followed = true,
+                .commit_ms = turn.wall_ms,
+                .topic_id = stored->topic_id,
+                .repeat = stored->repeat};
   }
   store(group, kept, turn);
   std::erase_if(partitions, [&](const auto& at) { return kept.contains(at); });

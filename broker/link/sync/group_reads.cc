@@ -105,6 +105,7 @@ client::Try<GroupOffsets> group_offsets_in(const std::string& group, const Entry
         if constexpr (requires { each.moldau_is_followed; }) {
           if (each.moldau_is_followed) offsets.followed.insert(partition);
           offset.repeat_end = each.moldau_repeat_end;
+          offsets.has_commits |= each.moldau_has_commits;
         }
       }
     }

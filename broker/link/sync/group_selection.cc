@@ -173,7 +173,7 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
       continue;
     }
     add_missing_share_starts(pass.link, *image, *offsets[i], group.source);
-    if (!histories_[group.status.name].has_had_members)
+    if (!histories_[group.status.name].has_had_members && !offsets[i]->has_commits)
       group.gone = removable_offsets(pass.link, *image, *offsets[i]);
     std::erase_if(group.gone, [&](const client::TopicPartition& each) {
       return group.source.committed.contains(each) || group.source.unstable.contains(each);
