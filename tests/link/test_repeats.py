@@ -3,7 +3,7 @@
 import struct
 from typing import Any
 
-from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaError, TopicPartition
+from confluent_kafka import OFFSET_INVALID, Consumer, ConsumerGroupTopicPartitions, KafkaError, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from harness import wire
@@ -149,9 +149,41 @@ def start_from_a_listed_offset(sites: Sites) -> None:
     link.until("a loss", lambda: losses_of_billing(sites, b, "application"))
 
 
+def delete_groups_at_the_source(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 1)
+    write(a, ["orders"], 20)
+    for group in "billing", "moved":
+        commit(a, group, "orders", [2])
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    link.run("pause")
+    commit(a, "moved", "orders", [8])
+    commit(b, "moved", "orders", [3])
+    link.run("resume")
+    await_offset(b, "moved", 8)
+    link.run("pause")
+    equal(listed_offset(target), 2, "the offset during the pause")
+    for group in "moved", "billing":
+        sites.commands(a).run("group", "delete", group, "--yes")
+    link.run("resume")
+    await_offset(b, "billing", OFFSET_INVALID)
+    write(a, ["orders"], 20)
+    await_caught_up(link)
+    await_offset(b, "moved", 8)
+    commit(a, "moved", "orders", [1])
+    await_offset(b, "moved", 1)
+    link.run("promote", "--yes")
+    for start, wanted in (15, 15), (30, "reset"):
+        delete_before(sites, target, start)
+        equal(first_from(target, 3), wanted, f"the start below {start}")
+
+
 def run_repeats(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "repeats: retention does not send a repeating group to the end": pass_a_group_that_was_set_back,
         "repeats: after a failover, they end with the copied records": fail_over_with_old_offsets,
         "repeats: an admin client passes the offset to a consumer": start_from_a_listed_offset,
+        "repeats: they outlast a deletion at the source": delete_groups_at_the_source,
         "repeats: a group keeps its place in a third cluster": move_on_to_a_third_cluster}, long=True)

@@ -101,7 +101,9 @@ void GroupSync::Group::add_differences(client::Positions& largest,
     if (const auto at = here->committed.find(partition); at != here->committed.end())
       largest_here[partition] = std::max(largest_here[partition], at->second.offset);
   }
-  for (const client::TopicPartition& partition : gone) largest.try_emplace(partition);
+  if (!here) return;
+  for (const client::TopicPartition& partition : gone)
+    largest[partition] = std::max(largest[partition], here->committed.at(partition).repeat_end);
 }
 
 io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
@@ -253,6 +255,11 @@ void GroupSync::remove_gone_offsets(const Limits& limits, Group& group) {
   for (const client::TopicPartition& partition : group.gone) {
     if (limits.foreign.contains(partition) || !group.here) continue;
     group.status.behind_on.insert(partition.first);
+    // The deleted offset was at most the source's end, so a repeat must not cover later records.
+    const auto end = limits.source_ends.find(partition);
+    if (end != limits.source_ends.end() && end->second &&
+        *end->second < group.here->committed.at(partition).repeat_end)
+      group.repeat_ends[partition] = *end->second;
     OffsetHistory forgotten;
     OffsetHistory& history = remember(histories_[group.status.name], partition, forgotten);
     if (limits.here.contains(partition) &&
