@@ -241,7 +241,7 @@ constexpr Defect kDefects[] = {
     {"link-starts-groups-early", 3, sim::run_moved_groups},
     {"group-forgets-repeats", 1, sim::run_moved_groups},
     {"link-resets-repeating-consumers", 1, sim::run_moved_groups},
-    {"link-resets-unknown-consumers", 1, sim::run_moved_groups},
+    {"link-resets-unknown-consumers", 14, sim::run_moved_groups},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };
