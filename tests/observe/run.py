@@ -24,7 +24,7 @@ from harness.gateway import Gateway
 from harness.process import kill_all, spawn
 from harness.suite import Suite
 from harness.tree import ROOT, import_script
-from harness.wait import until
+from harness.wait import poll, until
 from observe import alerts, link, prometheus, queues, screen, test_connect, test_schema, test_status, test_values, tiers
 from observe.memory_folder import memory_folder
 from observe.rules import NOT_METRICS, OF_CONNECTORS, OF_TIERS, RULES, SELECTOR, rules, write_alone, write_without_delays
@@ -254,7 +254,8 @@ def kafka_names_are_there(watched):
 def nothing_fires(watched):
     watched.dev.await_healthy()
     allowed = {"MoldauOperatorDown", "MoldauGroupFallsBehind"}  # there is none; there is one
-    wrong = watched.prometheus.firing() - allowed
+    # The rules have no delays here, so one slow scrape fires an alert until the next one.
+    wrong = poll(30, watched.prometheus.firing, lambda names: "MoldauScrapeFailing" not in names) - allowed
     check(not wrong, f"a healthy cluster has {wrong}")
     Screen(watched.prometheus, "cluster").expect({"Status": "Healthy", "Problems": set()})
     Screen(watched.prometheus, "topics").expect({"Unhealthy partitions": set()})
