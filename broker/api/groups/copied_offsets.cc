@@ -3,10 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/link/links.h"
-#include "broker/link/repeat_lookup.h"
-#include "broker/membership/loss_reports.h"
-
 namespace broker::api {
 namespace {
 
@@ -39,8 +35,8 @@ bool may_start_consumer(const AskedOffsets& asked) {
 
 // With an offset below the log's start, auto.offset.reset could skip the records that are left. The
 // consumer no longer notices the deleted ones, so they are reported.
-void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic& topic,
-                        std::int64_t start, group::FetchedOffset& held) {
+void raise_to_log_start(const AskedOffsets& asked, const meta::Topic& topic, std::int64_t start,
+                        group::FetchedOffset& held, std::vector<meta::Loss>& losses) {
   const std::int64_t first = first_copied_offset(topic, held.at.partition);
   // A group that had lost its place before the copy began behaves as it did at the source.
   if (held.offset >= start ||
@@ -54,7 +50,7 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
   if (has_lost_nothing || !may_start_consumer(asked) ||
       (!asked.request.topics && topic.is_mirror()))
     return;
-  node.loss_reports->record(
+  losses.push_back(
       {.kind = meta::LossKind::kApplication,
        .application = asked.request.group_id,
        .message =
@@ -65,8 +61,7 @@ void raise_to_log_start(Node& node, const AskedOffsets& asked, const meta::Topic
 }
 
 bool may_consume(const AskedOffsets& asked, const meta::Topic& topic) {
-  return asked.request.topics && asked.caller->permissions().allows(
-                                     auth::Operation::kRead, auth::Resource::kTopic, topic.name);
+  return asked.request.topics && asked.may_read(topic);
 }
 
 // A monitor should cause no write while the link is healthy.
@@ -104,8 +99,9 @@ const meta::Topic* copied_topic_of(const meta::Image& image, const group::Fetche
 }
 
 // Returns whether the offset may be below the group's at the source.
-bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& image,
-                    const FollowedBounds& bounds, group::FetchedOffset& each) {
+bool limit_followed(const AskedOffsets& asked, const meta::Image& image,
+                    const FollowedBounds& bounds, group::FetchedOffset& each,
+                    std::vector<meta::Loss>& losses) {
   each.offset = std::min(each.offset, bounds.promotion);
   if (!rises_with_log_start(image, each)) return false;
   const meta::Topic& topic = *image.topic(each.at.topic);
@@ -116,7 +112,7 @@ bool limit_followed(Node& node, const AskedOffsets& asked, const meta::Image& im
   if (!asked.require_stable && !asked.request.topics &&
       (!may_start_consumer(asked) || topic.is_mirror()))
     return is_set_back && may_start_consumer(asked);
-  raise_to_log_start(node, asked, topic, bounds.log_start, each);
+  raise_to_log_start(asked, topic, bounds.log_start, each, losses);
   return is_set_back;
 }
 
@@ -145,15 +141,16 @@ bool may_reset_without_fetch(const AskedOffsets& asked, const group::FetchedOffs
   return fetched.has_members || (!asked.require_stable && !offset.is_followed);
 }
 
-void continue_repeat(Node& node, const AskedOffsets& asked, const meta::Topic& topic,
-                     std::int64_t start, group::FetchedOffset& each) {
+DeletedPosition continue_repeat(const AskedOffsets& asked, const meta::Topic& topic,
+                                std::int64_t start, group::FetchedOffset& each) {
   const GroupRepeat repeat{asked.request.group_id, topic.name, each.at.partition, each.offset,
                            each.repeat.end};
-  const DeletedPosition position{topic, repeat, each.offset, start};
-  node.links->repeats().report(position);
-  if (!position.continues_at_log_start()) return;
-  each.offset = start;
-  each.leader_epoch = -1;
+  DeletedPosition position{topic, repeat, each.offset, start};
+  if (position.continues_at_log_start()) {
+    each.offset = start;
+    each.leader_epoch = -1;
+  }
+  return position;
 }
 
 }  // namespace
@@ -173,58 +170,57 @@ std::int64_t visible_repeat_end(const AskedOffsets& asked, const group::FetchedO
   return offset.offset < offset.repeat.end ? offset.repeat.end : 0;
 }
 
-std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOffsets& asked,
+std::set<client::TopicPartition> partitions_to_look_up(const meta::Image& image,
+                                                       const AskedOffsets& asked,
                                                        const group::FetchedOffsets& fetched) {
   std::set<client::TopicPartition> needed;
   if (asked.wants_followed || fetched.error != ErrorCode::kNone) return needed;
-  const meta::ImagePtr image = node.image();
   for (const group::FetchedOffset& each : fetched.partitions) {
-    const meta::Topic* topic = copied_topic_of(*image, each);
+    const meta::Topic* topic = copied_topic_of(image, each);
     if (topic == nullptr) continue;
     const client::TopicPartition at{each.at.topic, each.at.partition};
     const bool lacks_end = each.repeat.end == group::Repeat::kUnknownEnd && !topic->is_mirror();
-    if (needs_bounds(*image, each) || lacks_end ||
+    if (needs_bounds(image, each) || lacks_end ||
         (may_start_consumer(asked) && each.offset < each.repeat.end) ||
-        (each.is_followed && may_be_outdated(*image, *topic, asked, fetched)))
+        (each.is_followed && may_be_outdated(image, *topic, asked, fetched)))
       needed.insert(at);
   }
   return needed;
 }
 
-group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
-                                  const std::set<client::TopicPartition>& looked_up,
-                                  const PromotionOffsets& bounds, group::FetchedOffsets& fetched) {
-  const meta::ImagePtr image = node.image();
-  group::CommitOffsets repeats{.group_id = asked.request.group_id,
-                               .member_id = std::string(group::kRepeatCommitId),
-                               .reader = asked.reader};
+OffsetFetchEffects apply_bounds(const meta::Image& image, const AskedOffsets& asked,
+                                const std::set<client::TopicPartition>& looked_up,
+                                const PromotionOffsets& bounds, group::FetchedOffsets& fetched) {
+  OffsetFetchEffects effects{.repeats = {.group_id = asked.request.group_id,
+                                         .member_id = std::string(group::kRepeatCommitId),
+                                         .reader = asked.reader}};
   for (group::FetchedOffset& each : fetched.partitions) {
     const client::TopicPartition at{each.at.topic, each.at.partition};
     if (!looked_up.contains(at)) continue;
-    const meta::Topic* topic = copied_topic_of(*image, each);
+    const meta::Topic* topic = copied_topic_of(image, each);
     if (topic == nullptr ||
         (!bounds.contains(at) &&
-         (needs_bounds(*image, each) || (!asked.require_stable && !each.is_followed)))) {
+         (needs_bounds(image, each) || (!asked.require_stable && !each.is_followed)))) {
       refuse_for_now(asked, each, fetched);
       if (topic == nullptr || asked.require_stable || asked.request.topics) continue;
     }
     const FollowedBounds known = bounds.contains(at) ? bounds.at(at) : FollowedBounds();
     const bool is_set_back =
         each.is_followed &&
-        (limit_followed(node, asked, *image, known, each) ||
-         (each.offset >= known.log_start && may_be_outdated(*image, *topic, asked, fetched)));
+        (limit_followed(asked, image, known, each, effects.losses) ||
+         (each.offset >= known.log_start && may_be_outdated(image, *topic, asked, fetched)));
     const std::int64_t end =
         std::max(limited_repeat_end(each.repeat.end, known),
                  is_set_back ? limited_repeat_end(group::Repeat::kUnknownEnd, known) : 0);
     if (may_start_consumer(asked))
-      extend_repeat(asked, *topic, end, each, repeats);
+      extend_repeat(asked, *topic, end, each, effects.repeats);
     else
       each.repeat.end = end;
     if (each.offset < std::min(end, known.log_start) && may_consume(asked, *topic) &&
         may_reset_without_fetch(asked, fetched, each))
-      continue_repeat(node, asked, *topic, known.log_start, each);
+      effects.deleted.push_back(continue_repeat(asked, *topic, known.log_start, each));
   }
-  return repeats;
+  return effects;
 }
 
 void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,

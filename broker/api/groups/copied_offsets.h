@@ -3,12 +3,14 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "broker/api/groups/group_ask.h"
 #include "broker/link/core/promotion_query.h"
+#include "broker/link/core/repeated_records.h"
 #include "broker/link/sync/first_offsets.h"
 #include "common/meta/topic_name.h"
 #include "common/wire/msg/offset_fetch_request.h"
@@ -29,7 +31,8 @@ struct AskedOffsets {
   bool wants_repeats = false;  // Some Kafka clients fail at a tagged field that they do not know.
   bool can_commit = false;     // The coordinator has enough replicas in sync to store a repeat.
   group::ReaderId reader = 0;
-  const Caller* caller = nullptr;  // It is valid while the reply is pending.
+  // It may be called only while the reply is pending.
+  std::function<bool(const meta::Topic&)> may_read;
 
   bool by_id() const { return version >= kTopicIdSince; }
   const meta::Topic* find(const wire::OffsetFetchRequest::OffsetFetchRequestTopics& topic) const {
@@ -42,17 +45,25 @@ struct AskedOffsets {
   }
 };
 
+// What the broker must store before the client gets its offsets.
+struct OffsetFetchEffects {
+  group::CommitOffsets repeats;
+  std::vector<meta::Loss> losses;
+  std::vector<DeletedPosition> deleted;  // These refer to the image, and may need a loss too.
+};
+
 // Consumers do not see the link's marks. Another cluster's link does, and passes them on.
 std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffset& offset);
 // Returns how far the group has already read, if that is beyond the offset, and otherwise 0.
 std::int64_t visible_repeat_end(const AskedOffsets& asked, const group::FetchedOffset& offset);
 // Returns the partitions whose bounds apply_bounds() needs.
-std::set<client::TopicPartition> partitions_to_look_up(Node& node, const AskedOffsets& asked,
+std::set<client::TopicPartition> partitions_to_look_up(const meta::Image& image,
+                                                       const AskedOffsets& asked,
                                                        const group::FetchedOffsets& fetched);
-// Moves the offsets into their bounds. Returns the repeats to store before the client gets them.
-group::CommitOffsets apply_bounds(Node& node, const AskedOffsets& asked,
-                                  const std::set<client::TopicPartition>& looked_up,
-                                  const PromotionOffsets& bounds, group::FetchedOffsets& fetched);
+// Moves the offsets into their bounds.
+OffsetFetchEffects apply_bounds(const meta::Image& image, const AskedOffsets& asked,
+                                const std::set<client::TopicPartition>& looked_up,
+                                const PromotionOffsets& bounds, group::FetchedOffsets& fetched);
 // If that has failed, it refuses the offsets that have a repeat.
 void apply_stored_repeats(const AskedOffsets& asked, const GroupAnswer& stored,
                           group::FetchedOffsets& fetched);

@@ -13,6 +13,8 @@
 #include "broker/link/core/repeated_records.h"
 #include "broker/link/links.h"
 #include "broker/link/promotion_lookup.h"
+#include "broker/link/repeat_lookup.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/replication/epoch_check.h"
 #include "common/base/level.h"
 #include "common/base/min_in_sync.h"
@@ -226,9 +228,9 @@ struct Pending : std::enable_shared_from_this<Pending> {
   }
 
   void on_answer(std::size_t place, Asked asked, GroupAnswer answer) {
-    const auto needed =
-        answer ? partitions_to_look_up(node, asked, std::get<group::FetchedOffsets>(*answer))
-               : std::set<client::TopicPartition>();
+    const auto needed = answer ? partitions_to_look_up(*node.image(), asked,
+                                                       std::get<group::FetchedOffsets>(*answer))
+                               : std::set<client::TopicPartition>();
     if (needed.empty()) {
       put_or_hold(place, std::move(asked), answer);
     } else {
@@ -267,8 +269,11 @@ struct Pending : std::enable_shared_from_this<Pending> {
 
   void on_bounds(std::size_t place, Limited each, const PromotionOffsets& bounds) {
     const bool is_writable = each.asked.can_commit = can_commit(node, each.asked.request.group_id);
-    auto repeats = apply_bounds(node, each.asked, each.needed, bounds,
-                                std::get<group::FetchedOffsets>(*each.answer));
+    const meta::ImagePtr image = node.image();
+    auto [repeats, losses, deleted] = apply_bounds(*image, each.asked, each.needed, bounds,
+                                                   std::get<group::FetchedOffsets>(*each.answer));
+    for (meta::Loss& loss : losses) node.loss_reports->record(std::move(loss));
+    for (const DeletedPosition& position : deleted) node.links->repeats().report(position);
     auto done = [self = shared_from_this(), place,
                  each = std::move(each)](const GroupAnswer& stored) mutable {
       apply_stored_repeats(each.asked, stored, std::get<group::FetchedOffsets>(*each.answer));
@@ -360,6 +365,9 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
   auto all = std::make_shared<Pending>(context, std::move(reply));
   all->response.groups.resize(groups.size());
   const group::ReaderId reader = group::reader_id_of(context.caller.user(), context.client_id);
+  const auto may_read = [caller = &context.caller](const meta::Topic& topic) {
+    return caller->permissions().allows(auth::Operation::kRead, auth::Resource::kTopic, topic.name);
+  };
   std::map<std::size_t, Asked> asked;
   for (std::size_t i = 0; i < groups.size(); ++i) {
     all->response.groups[i].group_id = groups[i].group_id;
@@ -370,7 +378,7 @@ void offset_fetch(Context& context, const wire::OffsetFetchRequest& request,
                 .is_link = is_link_with_marks(context.use),
                 .wants_repeats = context.use.software_name.starts_with("moldau"),
                 .reader = reader,
-                .caller = &context.caller};
+                .may_read = may_read};
   }
   all->ask_coordinators(std::move(asked));
 }
