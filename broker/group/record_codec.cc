@@ -122,17 +122,17 @@ LogRecord decode_offset(wire::Reader& key, std::optional<base::BytesView> value)
   if (version > wire::OffsetCommitValue::kVersionMax) return UnknownRecord{};
   wire::OffsetCommitValue saved;
   if (version < 0 || !saved.decode(in, version)) return MalformedRecord{};
-  record.value =
-      CommittedOffset{.offset = saved.offset,
-                      .leader_epoch = saved.leader_epoch,
-                      .is_followed = saved.moldau_is_followed,
-                      .metadata = std::move(saved.metadata),
-                      .commit_ms = saved.commit_timestamp,
-                      .expire_ms = std::nullopt,
-                      .topic_id = saved.topic_id,
-                      .repeat = {saved.moldau_repeat_start, saved.moldau_repeat_end,
-                                 std::move(saved.moldau_repeat_readers),
-                                 saved.moldau_repeat_earlier_end, saved.moldau_repeat_has_commits}};
+  record.value = CommittedOffset{
+      .offset = saved.offset,
+      .leader_epoch = saved.leader_epoch,
+      .is_followed = saved.moldau_is_followed,
+      .has_commits = saved.moldau_has_commits,
+      .metadata = std::move(saved.metadata),
+      .commit_ms = saved.commit_timestamp,
+      .expire_ms = std::nullopt,
+      .topic_id = saved.topic_id,
+      .repeat = {saved.moldau_repeat_start, saved.moldau_repeat_end,
+                 std::move(saved.moldau_repeat_readers), saved.moldau_repeat_earlier_end}};
   const std::int64_t expire_ms = std::max(saved.expire_timestamp, saved.moldau_expire_timestamp);
   if (expire_ms >= 0) record.value->expire_ms = expire_ms;
   return record;
@@ -180,12 +180,12 @@ Record encode_offset(std::string_view group_id, const TopicPartition& at,
                                       .moldau_repeat_readers = value.repeat.readers,
                                       .moldau_expire_timestamp = value.expire_ms.value_or(-1),
                                       .moldau_repeat_earlier_end = value.repeat.earlier_end,
-                                      .moldau_repeat_has_commits = value.repeat.has_commits};
+                                      .moldau_has_commits = value.has_commits};
   // Kafka reads an expiry only in version 1, which has no room for the rest.
-  const std::int16_t version = !value.repeat.is_empty()   ? kOffsetWithTopicId
-                               : value.expire_ms          ? kOffsetWithExpiry
-                               : value.topic_id.is_zero() ? kOffsetPlain
-                                                          : kOffsetWithTopicId;
+  const std::int16_t version = !value.repeat.is_empty() || value.has_commits ? kOffsetWithTopicId
+                               : value.expire_ms                             ? kOffsetWithExpiry
+                               : value.topic_id.is_zero()                    ? kOffsetPlain
+                                                                             : kOffsetWithTopicId;
   return {.key = offset_key(group_id, at), .value = encode(version, saved, version)};
 }
 

@@ -174,6 +174,7 @@ struct FetchedOffset {
   std::string metadata;
   wire::ErrorCode error = wire::ErrorCode::kNone;
   bool is_followed = false;
+  bool has_commits = false;
   Repeat repeat;
 };
 struct FetchedOffsets {

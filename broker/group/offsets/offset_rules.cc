@@ -48,10 +48,13 @@ OffsetsCommitted answer_for_all(const CommitOffsets& request, ErrorCode error) {
 }
 
 CommittedOffset offset_to_store(const CommitOffsets& request,
-                                const CommitOffsets::Partition& partition, base::WallMs wall_ms) {
+                                const CommitOffsets::Partition& partition,
+                                const CommittedOffset* stored, base::WallMs wall_ms) {
+  const bool had_commits = stored != nullptr && stored->has_commits;
   CommittedOffset value{.offset = partition.offset,
                         .leader_epoch = partition.leader_epoch,
                         .is_followed = partition.is_followed,
+                        .has_commits = request.reader ? partition.may_lack_commits : had_commits,
                         .metadata = partition.metadata,
                         .commit_ms = wall_ms,
                         .expire_ms = std::nullopt,
@@ -162,8 +165,9 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
   for (std::size_t i = 0; i < is_last.size(); ++i) {
     if (!is_last[i]) continue;
     const auto& partition = request.partitions[i];
-    CommittedOffset value = offset_to_store(request, partition, turn.wall_ms);
-    value.repeat = repeat_after(request, partition);
+    const auto* before = store_.of(request.group_id).find(partition.at, partition.topic_id);
+    CommittedOffset value = offset_to_store(request, partition, before, turn.wall_ms);
+    value.repeat = repeat_after(request, partition, before);
     records.push_back(encode_offset(request.group_id, partition.at, value));
     stored.emplace_back(partition.at, std::move(value));
   }
@@ -208,6 +212,7 @@ void OffsetRules::fetch(const Call& call, const FetchOffsets& request, Turn& tur
                                    .leader_epoch = value.leader_epoch,
                                    .metadata = value.metadata,
                                    .is_followed = value.is_followed,
+                                   .has_commits = value.has_commits,
                                    .repeat = value.repeat});
   };
   const GroupOffsets& offsets = store_.of(request.group_id);

@@ -56,8 +56,9 @@ class OffsetRules {
   static bool has_too_many_id_bytes(const CommitOffsets& request);
   void remove_followed(Group& group, std::vector<TopicPartition> partitions, Turn& turn);
   void store(Group& group, const std::map<TopicPartition, CommittedOffset>& values, Turn& turn);
-  Repeat repeat_after(const CommitOffsets& request,
-                      const CommitOffsets::Partition& partition) const;
+  static Repeat repeat_after(const CommitOffsets& request,
+                             const CommitOffsets::Partition& partition,
+                             const CommittedOffset* stored);
   void remove(Group& group, const std::vector<TopicPartition>& partitions, Turn& turn);
 
   const Config& config_;

@@ -24,6 +24,7 @@ struct CommittedOffset {
   std::int64_t offset = -1;
   std::int32_t leader_epoch = -1;
   bool is_followed = false;  // A cluster link has committed it, and may lower it.
+  bool has_commits = false;  // A client has committed in this mirror, even if a link has since.
   std::string metadata;
   base::WallMs commit_ms = 0;
   std::optional<base::WallMs> expire_ms;  // OffsetCommit 2 to 4 sets it with a retention time.

@@ -18,9 +18,8 @@ bool has_link_mark(const CommittedOffset& value) { return value.metadata.starts_
 }  // namespace
 
 Repeat OffsetRules::repeat_after(const CommitOffsets& request,
-                                 const CommitOffsets::Partition& partition) const {
-  const CommittedOffset* stored =
-      store_.of(request.group_id).find(partition.at, partition.topic_id);
+                                 const CommitOffsets::Partition& partition,
+                                 const CommittedOffset* stored) {
   const Repeat before = stored != nullptr ? stored->repeat : Repeat();
   // OffsetFetch cannot tell every consumer from a monitor, but its first commit does.
   const bool begins = request.reader && stored != nullptr && stored->is_followed &&
@@ -33,10 +32,8 @@ Repeat OffsetRules::repeat_after(const CommitOffsets& request,
   if (!partition.is_followed && (partition.offset >= end || MUTANT("group-forgets-repeats")))
     return {};
   // A producer fetches nothing, so it only shows that the repeat is used.
-  Repeat after = before.with(partition.offset, end,
-                             request.producer && before.is_used() ? std::nullopt : request.reader);
-  after.has_commits |= request.reader && !partition.is_followed && after.is_used();
-  return after;
+  return before.with(partition.offset, end,
+                     request.producer && before.is_used() ? std::nullopt : request.reader);
 }
 
 // The source has deleted these offsets, but consumers may be running here. So a used repeat stays

@@ -47,7 +47,6 @@ struct Repeat {
   std::vector<ReaderId> readers;  // They have fetched or committed the group's offset.
   // While the end is unknown, this is the last known one. The source may have been reset since.
   std::int64_t earlier_end = 0;
-  bool has_commits = false;  // The group has committed here, even if a link has replaced that.
 
   bool is_empty() const { return start >= end; }
   // No consumer can be within the repeat before a client has got the offset.
@@ -59,7 +58,6 @@ struct Repeat {
   Repeat with(std::int64_t offset, std::int64_t new_end, std::optional<ReaderId> reader) const {
     Repeat next{is_used() ? std::min(start, offset) : offset, std::max(new_end, earlier_end),
                 readers};
-    next.has_commits = has_commits;
     if (new_end == kUnknownEnd) next.earlier_end = end == kUnknownEnd ? earlier_end : end;
     if (next.start < 0 || next.is_empty()) return {};
     if (reader && !has_reader(*reader)) next.readers.push_back(*reader);

@@ -76,6 +76,22 @@ TEST_F(Repeats, BeginWithTheFirstCommitAfterAnOffsetThatMayBeOutdated) {
   }
 }
 
+TEST_F(Repeats, AnOffsetShowsAClientsCommitAfterTheirEnd) {
+  CommitOffsets copied = commit_one("g", 10);
+  copied.partitions[0].is_followed = true;
+  commit(copied);
+  EXPECT_FALSE(offsets().at(0).has_commits);
+  CommitOffsets own = commit_one("g", 13);
+  own.reader = kReader;
+  own.partitions[0].may_lack_commits = true;
+  commit(own);
+  commit(repeat(13, 10));
+  commit(copied);
+  bench.restart();
+  EXPECT_EQ(end_for(), 0);
+  EXPECT_TRUE(offsets().at(0).has_commits);
+}
+
 TEST_F(Repeats, AFetchTellsWhetherALinkKeepsUp) {
   const auto is_current = [&](bool is_from_link) {
     const FetchOffsets request{.group_id = "g", .all = true, .is_from_link = is_from_link};

@@ -98,7 +98,7 @@ struct GroupOffsets {
   std::set<std::string> shared_topics;  // A share group reads these, even if it has no start yet.
   std::int32_t coordinator = -1;        // This broker has answered.
   bool is_unsupported = false;          // The cluster does not tell the offsets of share groups.
-  bool has_commits = false;  // A repeat shows that the group has committed in this cluster.
+  bool has_commits = false;             // The group has committed in a mirror of this cluster.
 
   bool is_empty() const { return committed.empty() && unstable.empty() && shared_topics.empty(); }
 };
