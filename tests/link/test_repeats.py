@@ -10,7 +10,7 @@ from harness import wire
 from harness.checks import equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
-from link.clients import READING, Reader, commit, write
+from link.clients import READING, Reader, commit, committed, write
 from link.steps import await_caught_up, create_topic, mirror_all, run_tests, two_nodes
 from link.test_groups import await_offset
 from link.test_retention import losses
@@ -180,10 +180,36 @@ def delete_groups_at_the_source(sites: Sites) -> None:
         equal(first_from(target, 3), wanted, f"the start below {start}")
 
 
+def create_a_used_group_again(sites: Sites) -> None:
+    source, target = two_nodes(sites)
+    a, b = source.bootstrap, target.bootstrap
+    create_topic(sites, a, "orders", 2)
+    write(a, ["orders"], 40)
+    commit(a, "billing", "orders", [2, 2])
+    link = mirror_all(sites, a, b)
+
+    def offsets_here() -> list[int]:
+        link.run("status", "--wait")
+        return committed(b, "billing", "orders", 2)
+
+    equal(offsets_here(), [2, 2], "the copied offsets")
+    commit(b, "billing", "orders", [3])
+    equal(offsets_here(), [3, 2], "the offsets after a trial here")
+    commit(a, "billing", "orders", [8, 8])
+    equal(offsets_here(), [8, 8], "the raised offsets")
+    sites.commands(a).run("group", "delete", "billing", "--yes")
+    link.until("status names the deletion", lambda: "has deleted its offset" in link.run("status"))
+    equal(offsets_here(), [8, 8], "the offsets after the deletion")
+    commit(a, "billing", "orders", [1])
+    link.until("the new group's offsets", lambda: offsets_here() == [1, OFFSET_INVALID])
+    link.run("verify")
+
+
 def run_repeats(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "repeats: retention does not send a repeating group to the end": pass_a_group_that_was_set_back,
         "repeats: after a failover, they end with the copied records": fail_over_with_old_offsets,
         "repeats: an admin client passes the offset to a consumer": start_from_a_listed_offset,
         "repeats: they outlast a deletion at the source": delete_groups_at_the_source,
+        "repeats: a used group keeps its offsets until it is created again": create_a_used_group_again,
         "repeats: a group keeps its place in a third cluster": move_on_to_a_third_cluster}, long=True)

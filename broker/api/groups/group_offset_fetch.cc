@@ -118,7 +118,8 @@ ResponsePartition found(const Asked& asked, const group::FetchedOffset& offset) 
           .error_code = offset.error,
           .moldau_is_followed = asked.wants_followed && offset.is_followed,
           .moldau_repeat_end = visible_repeat_end(asked, offset),
-          .moldau_has_commits = asked.wants_followed && offset.has_commits};
+          .moldau_has_commits = asked.wants_followed && offset.has_commits,
+          .moldau_repeat_start = asked.wants_followed ? offset.repeat.start : 0};
 }
 
 // The answers come in the order of to_fetch().

@@ -31,8 +31,10 @@ Repeat OffsetRules::repeat_after(const CommitOffsets& request,
   // A link's commit does not move the consumers that are already running.
   if (!partition.is_followed && (partition.offset >= end || MUTANT("group-forgets-repeats")))
     return {};
+  const std::int64_t start =
+      begins && stored->offset >= 0 ? std::min(stored->offset, partition.offset) : partition.offset;
   // A producer fetches nothing, so it only shows that the repeat is used.
-  return before.with(partition.offset, end,
+  return before.with(start, end,
                      request.producer && before.is_used() ? std::nullopt : request.reader);
 }
 

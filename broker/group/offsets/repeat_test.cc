@@ -85,6 +85,7 @@ TEST_F(Repeats, AnOffsetShowsAClientsCommitAfterTheirEnd) {
   own.reader = kReader;
   own.partitions[0].may_lack_commits = true;
   commit(own);
+  EXPECT_EQ(offsets().at(0).repeat.start, 10);
   commit(repeat(13, 10));
   commit(copied);
   bench.restart();

@@ -99,6 +99,7 @@ struct GroupOffsets {
   std::int32_t coordinator = -1;        // This broker has answered.
   bool is_unsupported = false;          // The cluster does not tell the offsets of share groups.
   bool has_commits = false;             // The group has committed in a mirror of this cluster.
+  std::map<client::TopicPartition, std::int64_t> repeat_starts;  // It lacks those at 0.
 
   bool is_empty() const { return committed.empty() && unstable.empty() && shared_topics.empty(); }
 };

@@ -5,6 +5,7 @@
 
 #include "broker/group/offsets/conditional_commit.h"
 #include "broker/group/offsets/repeat.h"
+#include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/share_offsets.h"
 #include "common/admin/requests.h"
@@ -43,15 +44,33 @@ io::Task<void> send_offset_commit(client::Client& local, admin::Message message,
 // never falls, because the group has read that far even if it is reset there.
 void GroupSync::Group::find_repeat_ends() {
   if (!here) return;
-  for (const auto& [partition, theirs] : source.committed) {
-    const auto found = here->committed.find(partition);
-    if (found == here->committed.end()) continue;
-    const client::CommittedOffset& ours = found->second;
+  for (const auto& [partition, ours] : here->committed) {
+    const bool lacks_end = ours.repeat_end == group::Repeat::kUnknownEnd;
+    const auto found = source.committed.find(partition);
+    if (found == source.committed.end()) {
+      if (lacks_end && !source.unstable.contains(partition) &&
+          ours.metadata != kRewoundOffsetMetadata)
+        unbounded.push_back(partition);
+      continue;
+    }
+    const client::CommittedOffset& theirs = found->second;
     const std::int64_t end = std::max(theirs.offset, theirs.repeat_end);
     const bool grows = here->followed.contains(partition) &&
                        theirs.repeat_end > std::max(ours.offset, ours.repeat_end);
-    if (grows || (ours.repeat_end == group::Repeat::kUnknownEnd && end < ours.repeat_end))
+    const auto start = here->repeat_starts.find(partition);
+    if (lacks_end && start != here->repeat_starts.end() && end < start->second) {
+      unbounded.push_back(partition);
+    } else if (grows || (lacks_end && end < ours.repeat_end)) {
       repeat_ends[partition] = end;
+    }
+  }
+}
+
+// Before a deletion or a reset, the group's offset was at most the source's end.
+void GroupSync::Group::bound_repeats(const Limits& limits) {
+  for (const client::TopicPartition& partition : unbounded) {
+    const auto end = limits.source_ends.find(partition);
+    if (end != limits.source_ends.end() && end->second) repeat_ends[partition] = *end->second;
   }
 }
 

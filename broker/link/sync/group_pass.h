@@ -59,8 +59,12 @@ struct GroupSync::Group {
   };
   FollowedGroup status;
   GroupOffsets source;
-  std::vector<client::TopicPartition>
-      gone;  // The link has copied offsets that the source now lacks.
+  // The link has copied offsets in these partitions that the source now lacks. It removes those in
+  // `gone`. Those in `kept` stay, because the group has been used here.
+  std::vector<client::TopicPartition> gone;
+  std::vector<client::TopicPartition> kept;
+  // The source no longer has the offsets at which the repeats in these partitions would end.
+  std::vector<client::TopicPartition> unbounded;
   const admin::ListedGroup* listed_here = nullptr;
   std::optional<GroupOffsets> here;  // Without it, the group is not followed in this pass.
   std::vector<Commit> commits;       // They are sorted by partition, but removals come last.
@@ -94,7 +98,11 @@ struct GroupSync::Group {
   // A promotion waits only for the first offsets of a group that has moved, which may still have
   // members at the source too.
   void report_only_first_offsets();
+  // Sorts those of the partitions that the source lacks into `gone` and `kept`.
+  void find_deletions(std::vector<client::TopicPartition> removable, History& history);
+  void report_kept_offsets(Pass& pass, const Limits& limits);
   void find_repeat_ends();
+  void bound_repeats(const Limits& limits);
   std::vector<wire::OffsetCommitRequest> repeat_requests() const;
   std::vector<wire::OffsetCommitRequest> requests() const;
   void mark_all_behind() {

@@ -106,6 +106,8 @@ client::Try<GroupOffsets> group_offsets_in(const std::string& group, const Entry
           if (each.moldau_is_followed) offsets.followed.insert(partition);
           offset.repeat_end = each.moldau_repeat_end;
           offsets.has_commits |= each.moldau_has_commits;
+          if (each.moldau_repeat_start > 0)
+            offsets.repeat_starts[partition] = each.moldau_repeat_start;
         }
       }
     }

@@ -1,7 +1,9 @@
 // Finds out which groups a pass of GroupSync follows, and reads their offsets here.
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
+#include "broker/group/offsets/repeat.h"
 #include "broker/link/core/promotion_query.h"
 #include "broker/link/sync/group_pass.h"
 #include "broker/link/sync/share_offsets.h"
@@ -33,6 +35,19 @@ std::vector<client::TopicPartition> removable_offsets(const meta::Link& link,
     if (is_topic_of(link, topic) && topic->is_mirror()) partitions.push_back(partition);
   }
   return partitions;
+}
+
+// Returns whether a consumer group needs the link even if the source lacks it. A repeat needs its
+// end, and one may begin at any copied offset.
+bool depends_on_link(const meta::Link& link, const meta::Image& image, const GroupOffsets& here) {
+  return here.shared_topics.empty() && std::ranges::any_of(here.committed, [&](const auto& each) {
+           const auto& [partition, offset] = each;
+           const meta::Topic* topic = image.topic(partition.first);
+           return is_topic_of(link, topic) && topic->is_mirror() &&
+                  offset.metadata != kRewoundOffsetMetadata &&
+                  (here.followed.contains(partition) ||
+                   offset.repeat_end == group::Repeat::kUnknownEnd);
+         });
 }
 
 // Returns whether anything is left.
@@ -79,9 +94,15 @@ const admin::ListedGroup* find_listed(const std::vector<admin::ListedGroup>& gro
 io::Task<void> GroupSync::recall_copied_groups(Pass& pass,
                                                const std::vector<admin::ListedGroup>& listed) {
   std::vector<admin::ListedGroup> asked;
+  // Most groups that have had members are this cluster's own, so they are read less often.
+  constexpr std::chrono::seconds kRecallMovedInterval{10};
+  const bool recalls_moved = pass.began >= recall_moved_at_;
+  if (recalls_moved) recall_moved_at_ = pass.began + kRecallMovedInterval;
   for (const admin::ListedGroup& group : pass.local_groups) {
-    if (!is_known_to_have_had_members(group) && !histories_.contains(group.name) &&
-        find_listed(listed, group.name) == nullptr && meta::follows_group(pass.link, group.name)) {
+    const bool is_due =
+        !is_known_to_have_had_members(group) || (recalls_moved && !is_share_group(group));
+    if (is_due && !histories_.contains(group.name) && find_listed(listed, group.name) == nullptr &&
+        meta::follows_group(pass.link, group.name)) {
       asked.push_back(group);
     }
   }
@@ -91,7 +112,8 @@ io::Task<void> GroupSync::recall_copied_groups(Pass& pass,
     if (!offsets[i]) {
       pass.is_complete = false;
       pass.on_local_error(offsets[i].error());
-    } else if (!removable_offsets(pass.link, *image, *offsets[i]).empty()) {
+    } else if (!removable_offsets(pass.link, *image, *offsets[i]).empty() ||
+               depends_on_link(pass.link, *image, *offsets[i])) {
       histories_[asked[i].name].is_share = is_share_group(asked[i]);
     }
   }
@@ -134,6 +156,31 @@ std::vector<GroupSync::Group> GroupSync::select(Pass& pass, const meta::Image& i
   return groups;
 }
 
+// A group that goes on committing in a topic at the source has not moved, whatever it did here. It
+// may have been created again, and would skip records with the offsets of its predecessor.
+void GroupSync::Group::find_deletions(std::vector<client::TopicPartition> removable,
+                                      History& history) {
+  std::erase_if(removable, [&](const client::TopicPartition& each) {
+    return source.committed.contains(each) || source.unstable.contains(each);
+  });
+  const std::set<std::string> restarted = std::exchange(history.restarted_on, {});
+  if (!here || has_members || removable.empty()) return;
+  std::set<std::string> active;
+  for (const auto& [partition, theirs] : source.committed) {
+    const auto ours = here->committed.find(partition);
+    if (restarted.contains(partition.first) || ours == here->committed.end() ||
+        (ours->second.offset != theirs.offset &&
+         !ours->second.metadata.starts_with(kProvisionalOffsetMetadata)))
+      active.insert(partition.first);
+  }
+  const bool is_used_here = history.has_had_members || here->has_commits;
+  for (client::TopicPartition& each : removable) {
+    const bool is_active = active.contains(each.first);
+    if (is_active) history.restarted_on.insert(each.first);
+    (is_used_here && !is_active ? kept : gone).push_back(std::move(each));
+  }
+}
+
 io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
   std::vector<Group*> read;
   std::vector<admin::ListedGroup> asked;
@@ -151,7 +198,7 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
       }
       history.has_had_members = is_known_to_have_had_members(*here);
     }
-    if (status.has_moved && group.source.is_empty()) continue;
+    if (status.has_moved && status.is_share && group.source.is_empty()) continue;
     for (const auto& [topic, index] : group.source.unstable) {
       if (!status.has_moved)
         (status.is_share ? status.behind_on : status.awaits_transactions_on).insert(topic);
@@ -173,17 +220,20 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
       continue;
     }
     add_missing_share_starts(pass.link, *image, *offsets[i], group.source);
-    if (!histories_[group.status.name].has_had_members && !offsets[i]->has_commits)
-      group.gone = removable_offsets(pass.link, *image, *offsets[i]);
-    std::erase_if(group.gone, [&](const client::TopicPartition& each) {
-      return group.source.committed.contains(each) || group.source.unstable.contains(each);
-    });
+    auto removable = removable_offsets(pass.link, *image, *offsets[i]);
     group.here = std::move(*offsets[i]);
+    group.find_deletions(std::move(removable), histories_[group.status.name]);
   }
-  std::erase_if(groups,
-                [](const Group& each) { return each.source.is_empty() && each.gone.empty(); });
+  std::erase_if(groups, [&](const Group& each) {
+    return each.source.is_empty() && each.gone.empty() &&
+           !(each.here && depends_on_link(pass.link, *image, *each.here));
+  });
   for (Group& group : groups) {
+    if (group.source.is_empty() && group.gone.empty()) group.status.has_moved = true;
     group.find_repeat_ends();
+    std::erase_if(group.unbounded, [&](const auto& each) {
+      return followed_topic(pass.link, *image, each) == nullptr;
+    });
     if (group.has_members && group.here) drop_partitions_in_use(*group.here, group.source);
   }
 }

@@ -79,6 +79,8 @@ io::Task<void> GroupSync::follow(Pass& pass, std::vector<admin::ListedGroup> lis
       decide(pass, *image, *limits, group);
       group.add_offsets_for_unstable(*image);
       remove_gone_offsets(*limits, group);
+      group.report_kept_offsets(pass, *limits);
+      group.bound_repeats(*limits);
     } else {
       group.mark_all_behind();
     }
@@ -101,9 +103,9 @@ void GroupSync::Group::add_differences(client::Positions& largest,
     if (const auto at = here->committed.find(partition); at != here->committed.end())
       largest_here[partition] = std::max(largest_here[partition], at->second.offset);
   }
-  if (!here) return;
-  for (const client::TopicPartition& partition : gone)
-    largest[partition] = std::max(largest[partition], here->committed.at(partition).repeat_end);
+  for (const client::TopicPartition& partition : gone) largest.try_emplace(partition);
+  for (const client::TopicPartition& partition : kept) largest.try_emplace(partition);
+  for (const client::TopicPartition& partition : unbounded) largest[partition] = INT64_MAX;
 }
 
 io::Task<client::Try<GroupSync::Limits>> GroupSync::read_limits(Pass& pass,
@@ -255,11 +257,6 @@ void GroupSync::remove_gone_offsets(const Limits& limits, Group& group) {
   for (const client::TopicPartition& partition : group.gone) {
     if (limits.foreign.contains(partition) || !group.here) continue;
     group.status.behind_on.insert(partition.first);
-    // The deleted offset was at most the source's end, so a repeat must not cover later records.
-    const auto end = limits.source_ends.find(partition);
-    if (end != limits.source_ends.end() && end->second &&
-        *end->second < group.here->committed.at(partition).repeat_end)
-      group.repeat_ends[partition] = *end->second;
     OffsetHistory forgotten;
     OffsetHistory& history = remember(histories_[group.status.name], partition, forgotten);
     if (limits.here.contains(partition) &&
@@ -267,6 +264,17 @@ void GroupSync::remove_gone_offsets(const Limits& limits, Group& group) {
       group.commits.push_back(
           {partition, FollowedOffset(), group.here->committed.at(partition).offset});
   }
+}
+
+// Only the user knows whether the deletion was a clean-up, or the group should start again.
+void GroupSync::Group::report_kept_offsets(Pass& pass, const Limits& limits) {
+  std::erase_if(kept, [&](const auto& each) { return limits.foreign.contains(each); });
+  if (kept.empty()) return;
+  status.has_moved = true;
+  pass.skip(status.name, "The source has deleted its offset in " + kept.front().first + "-" +
+                             std::to_string(kept.front().second) +
+                             ", which stays here because the group has been used "
+                             "here. Reset it here, or exclude it if it has moved.");
 }
 
 base::Duration GroupSync::renewal_interval() const {

@@ -92,6 +92,8 @@ class GroupSync {
     std::optional<Waiting> waiting;
     // A takeover could not compare these offsets with the source's, which were unstable.
     std::set<client::TopicPartition> unaligned;
+    // The group has committed in these topics at the source, where it lacks some of their offsets.
+    std::set<std::string> restarted_on;
     std::int32_t source_members = 0;
   };
   struct Dropped {
@@ -164,6 +166,7 @@ class GroupSync {
   std::map<std::string, Dropped, std::less<>> dropped_from_;
   std::optional<base::Instant> members_counted_at_;
   base::Instant list_configured_at_{};
+  base::Instant recall_moved_at_{};
   GroupReport report_;
 };
 

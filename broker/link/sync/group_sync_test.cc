@@ -54,6 +54,18 @@ TEST_F(LinkGroupPass, FollowsAnOldSourceAndWritesOnlyChanges) {
   EXPECT_EQ(run(read_group_offsets(source(), {{.name = "g"}})).at(0)->committed.size(), 2U);
 }
 
+// Goal: this also holds for a new coordinator, and a group that has members and commits here.
+TEST_F(LinkGroupPass, EndsARepeatAtTheSourcesEndAfterAResetOrADeletion) {
+  for (const auto& [offset, end] : {std::pair(50, 50), {30, 30}, {10, 100}, {-1, 100}}) {
+    ours.groups["g"] = {
+        .offsets = {{"t", 33}}, .state = "Stable", .repeat = {30, group::Repeat::kUnknownEnd}};
+    there.groups.clear();
+    groups.emplace(*this);
+    EXPECT_EQ(offset < 0 ? pass() : pass_at(offset), "33 moved");
+    EXPECT_EQ(ours.groups["g"].repeat.end, end);
+  }
+}
+
 // Goal: a clamped offset is behind only while the mirror can still reach the source's.
 TEST_F(LinkGroupPass, ClampsToTheMirrorAndToThePromotion) {
   ours.end = 40;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "broker/group/offsets/conditional_commit.h"
+#include "broker/group/offsets/repeat.h"
 #include "broker/link/core/test_link_image.h"
 #include "broker/link/sync/cluster_reads.h"
 #include "broker/link/sync/sync_host.h"
@@ -44,6 +45,7 @@ struct ScriptedCluster {
     // The coordinator stores marks, and has one on this offset.
     std::optional<std::int64_t> marked = std::nullopt;
     std::string metadata;
+    group::Repeat repeat;
   };
 
   std::string id;
@@ -164,8 +166,11 @@ struct ScriptedCluster {
                            .metadata = group->second.metadata,
                            .error_code = is_refused ? Code::kUnstableOffsetCommit : Code::kNone}}});
       auto& partition = entry.topics.back().partitions.back();
-      if constexpr (requires { partition.moldau_is_followed; })
+      if constexpr (requires { partition.moldau_is_followed; }) {
         partition.moldau_is_followed = group->second.marked == offset;
+        partition.moldau_repeat_start = group->second.repeat.start;
+        partition.moldau_repeat_end = group->second.repeat.end;
+      }
     }
   }
 
@@ -180,6 +185,10 @@ struct ScriptedCluster {
   }
 
   wire::OffsetCommitResponse commit(const wire::OffsetCommitRequest& request) {
+    if (request.member_id == group::kRepeatCommitId) {
+      groups[request.group_id].repeat.end = request.topics.at(0).partitions.at(0).moldau_repeat_end;
+      return {};
+    }
     ++commit_count;
     before_commit();
     auto& stored = groups[request.group_id].offsets;
