@@ -86,6 +86,10 @@ def find_changed_batches(sites: Sites) -> None:
     check("offset 1 is damaged here" in found["large-7"] and "and 5 here" in found["large-19"], found)
     equal(link.json("verify", "--last", "1")["batches"], 20, "the last batches")
     check("matches the patterns" in link.run("verify", "--topics", "lrage", code=1), "a misspelt topic is refused")
+    link.run("update", "--topics", "large,otu")
+    for options, name in (["--topics", "large,jbos"], "jbos"), ([], "otu"):
+        differences = link.json("verify", "--last", "1", *options, code=1)["differences"]
+        equal([each["name"] for each in differences], [name], "the misspelt topics among others")
 
 
 def verify_mirrors_that_stand(sites: Sites) -> None:

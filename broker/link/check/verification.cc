@@ -25,11 +25,26 @@ io::Task<Try<SourceMirrors>> read_mirrors_to_verify(const CheckCall& call) {
 
 // ---- topics
 
+// Returns the topics that the link or the request names in full. A typo, or an ACL that hides such
+// a topic, must not pass.
+std::set<std::string_view> named_topics(const Verification& all, const meta::Image& image) {
+  const meta::Link& link = all.call.link;
+  std::set<std::string_view> names(all.patterns.begin(), all.patterns.end());
+  for (const std::string& name : link.topics) {
+    if (meta::follows_topic(link, name) && image.topic(name) == nullptr) names.insert(name);
+  }
+  std::erase_if(names, [&](std::string_view each) {
+    return each.contains('*') || is_retired(link, image, each);
+  });
+  return names;
+}
+
 // Returns the names of the cursor's page.
 std::vector<std::string> page_of_topics(const Verification& all, const meta::Image& image,
                                         const TopicListing& listing, const SourceMirrors& mirrors,
                                         VerifyLook& look) {
-  std::set<std::string_view> candidates;
+  const std::set<std::string_view> named = named_topics(all, image);
+  std::set<std::string_view> candidates = named;
   for (const ListedTopic& topic : listing.topics) candidates.insert(topic.name);
   for (const auto& [name, topic] : image.topics()) {
     if (topic->mirror) candidates.insert(name);
@@ -39,7 +54,8 @@ std::vector<std::string> page_of_topics(const Verification& all, const meta::Ima
     if (!all.selects(*at)) continue;
     const meta::Link& link = all.call.link;
     const ListedTopic* source = listing.find(*at);
-    const bool is_compared = is_compared_topic(link, image, *at, source, mirrors);
+    const bool is_compared =
+        named.contains(*at) || is_compared_topic(link, image, *at, source, mirrors);
     const bool is_deleted_here =
         source != nullptr && meta::follows_topic(link, *at) && is_retired(link, image, *at);
     if (!is_compared && !is_deleted_here) continue;
@@ -95,7 +111,10 @@ io::Task<Try<void>> look_at_topics(const Verification& all, VerifyLook& look) {
   if (!mirrors) co_return std::unexpected(mirrors.error());
   const auto image = call.node.image();
   const std::vector<std::string> names = page_of_topics(all, *image, *listing, *mirrors, look);
-  if (names.empty() && !look.next_page && all.cursor.name.empty() && !all.patterns.empty()) {
+  const bool has_match = std::ranges::any_of(names, [&](const std::string& each) {
+    return is_compared_topic(call.link, *image, each, listing->find(each), *mirrors);
+  });
+  if (!has_match && !look.next_page && all.cursor.name.empty() && !all.patterns.empty()) {
     co_return std::unexpected(client::Error{
         .what = look.uncompared_topics.empty()
                     ? "none of its topics matches the patterns"

@@ -110,8 +110,11 @@ bool compare_topic(const meta::Link& link, const meta::Image& image, const std::
     suspect(found, {"topic", name, std::move(message)}, basis);
     return false;
   };
-  if (source == nullptr)
-    return differs("The source does not have the topic, or the link's user may not describe it.");
+  if (source == nullptr) {
+    const bool may_appear = image.topic(name) != nullptr;
+    return differs("The source does not have the topic, or the link's user may not describe it.",
+                   may_appear ? Basis::kMayPass : Basis::kCertain);
+  }
   if (source->error != wire::ErrorCode::kNone) {
     found.push_back(unreadable_item(
         "topic", name, "the source answers " + std::string(wire::name(source->error)), false));
@@ -122,6 +125,8 @@ bool compare_topic(const meta::Link& link, const meta::Image& image, const std::
     const TopicPlan plan = plan_topic(link, image, *source, source_mirrors);
     if (plan.action == TopicPlan::Action::kSkip)
       return differs("The topic is not mirrored. " + plan.reason);
+    if (plan.action == TopicPlan::Action::kIgnore)
+      return differs("The link does not select this topic.", Basis::kCertain);
     return differs("The link wants this topic of the source, but has not begun to mirror it.");
   }
   if (!is_same_topic(*topic->mirror, source->id)) {

@@ -175,6 +175,9 @@ void add_stopped_partitions(LinkCalls& calls, const proto::VerifyLinkRequest& re
   } catch (const Failure& failure) {
     verified.context.remark("warning: the link's problems are not known: " + failure.message());
   }
+  if (const auto names = skipped_names(link, "group"); !names.empty())
+    verified.context.remark("warning: the link has skipped the offsets of the groups " +
+                            quoted_names(names));
   if (const auto names = skipped_names(link, "group-config"); !names.empty())
     verified.context.remark("warning: the link has skipped the group configs " +
                             quoted_names(names));
