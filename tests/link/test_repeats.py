@@ -190,7 +190,7 @@ def create_a_used_group_again(sites: Sites) -> None:
 
     def offsets_here() -> list[int]:
         link.run("status", "--wait")
-        return committed(b, "billing", "orders", 2)
+        return [offset for offset, _ in committed(b, "billing", "orders")]
 
     equal(offsets_here(), [2, 2], "the copied offsets")
     commit(b, "billing", "orders", [3])

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/admin/groups.h"
 #include "common/admin/seek.h"
 #include "common/base/return_if_error.h"
 #include "tests/sim/cluster/link/link_commands.h"
@@ -173,6 +174,42 @@ void pass_consumer(Deployment& run, Region& writable, Region& target,
   });
 }
 
+// A group commits here during a pause, and the source then resets or deletes it. Its repeat must
+// cover the records that the source had, and no later ones.
+void lose_source_offset(Deployment& run, Region& source, Region& target, LinkCommands& link) {
+  const auto commit = [&](Region& region, std::int64_t offset) {
+    run.insist(region, "set an offset", [&](Client& kafka) {
+      return admin::commit_seek(kafka, "trial", {{{kOrders, 0}, offset}});
+    });
+  };
+  const auto settle = [&] { run.world.run_for(std::chrono::seconds(20)); };
+  const auto expect_below = [&](std::int64_t start, wire::ErrorCode wanted) {
+    run.await("no records are deleted",
+              [&] { return source.delete_records(kOrders, 0, start) ? "" : kOrders; });
+    settle();
+    run.await("a repeat has the wrong end", [&] {
+      return target.fetch(kOrders, kFirstUnread + 1, "trial") == wanted ? "" : kOrders;
+    });
+  };
+  commit(source, kFirstUnread);
+  settle();
+  run.await("the link is not paused", [&] { return link.set_paused(true) ? "" : "it runs"; });
+  settle();
+  commit(target, kFirstUnread + 1);
+  if (run.random.chance(1, 2))
+    commit(source, 1);
+  else
+    run.insist(source, "delete a group",
+               [](Client& kafka) { return admin::delete_group(kafka, "trial"); });
+  run.await("the link is not resumed", [&] { return link.set_paused(false) ? "" : "no"; });
+  run.start_faults();
+  run.run_for_up_to(4000);
+  run.heal();
+  expect_below(2 * kFirstUnread, wire::ErrorCode::kNone);
+  run.insist(source, "write", [&](Client& kafka) { return write_backlog(run, kafka, kOrders); });
+  expect_below(3 * kFirstUnread, wire::ErrorCode::kOffsetOutOfRange);
+}
+
 void mirror_late_partition(Deployment& run, LinkCommands& link, bool grows) {
   if (run.random.chance(3, 4)) run.start_faults();
   run.run_for_up_to(2000);
@@ -230,6 +267,8 @@ void move_groups(Deployment& run) {
   run.await("the consumer does not get the source's offset", [&] {
     return consumer.start == (grows ? 0 : kFirstUnread) ? "" : consumer.to_string();
   });
+  if (!grows && !fails_over && run.random.chance(1, 3))
+    lose_source_offset(run, source, target, link);
   const base::Instant began = run.world.now();
   if (!fails_over) run.await("the topics are not promoted", [&] { return link.promote(began); });
   worker.wants_jobs = true;
