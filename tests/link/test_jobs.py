@@ -245,6 +245,19 @@ def reverse_behind_a_slow_job(sites: Sites) -> None:
     equal(work(sites, a, 3), ["0:5", "0:6", "0:7"], "the jobs")
 
 
+def clean_up_behind_an_idle_queue(sites: Sites) -> None:
+    source, target = start_sites(sites, False)
+    a, b = source.bootstrap, target.bootstrap
+    seek_workers(sites, a, 8)
+    link = mirror_all(sites, a, b)
+    await_caught_up(link)
+    sites.commands(a).run("group", "delete", "workers", "--yes")
+    sites.commands(a).run("produce", "orders", lines="a\n")
+    link.until("status names the deletion", lambda: "has deleted offsets" in link.run("status"))
+    check('offsets of the groups "workers"' in link.run("promote", "--yes"), "promote does not warn")
+    equal(work(sites, b, 1), ["0:8"], "the job that came after the deletion")
+
+
 def run_jobs(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {"jobs: offsets stop when the results are failed over": fail_over_in_parts,
                              "jobs: a failover during a reversal is a loss": fail_over_twice,
@@ -252,6 +265,7 @@ def run_jobs(suite: Suite, sites: Sites) -> None:
                              "jobs: retention passes an offset that a reversal has rewound": expire_a_rewound_offset,
                              "jobs: aborted records at the source hold nothing back": abort_after_a_promotion,
                              "jobs: a reversal forgets the jobs behind a slow one": reverse_behind_a_slow_job,
+                             "jobs: an idle queue outlasts a deletion at the source": clean_up_behind_an_idle_queue,
                              "jobs: a queue grows, and keeps its configs": grow_a_queue}, long=True)
     for name, from_kafka in ("Moldau", False), ("Apache Kafka", True):
         run_tests(suite, sites, {f"jobs: a queue moves from {name}": functools.partial(move_a_queue, from_kafka)},

@@ -7,7 +7,7 @@ from confluent_kafka import OFFSET_INVALID, Consumer, ConsumerGroupTopicPartitio
 from confluent_kafka.admin import AdminClient
 
 from harness import wire
-from harness.checks import equal
+from harness.checks import check, equal
 from harness.link import TIMEOUT, Sites
 from harness.suite import Suite
 from link.clients import READING, Reader, commit, committed, write
@@ -198,9 +198,12 @@ def create_a_used_group_again(sites: Sites) -> None:
     commit(a, "billing", "orders", [8, 8])
     equal(offsets_here(), [8, 8], "the raised offsets")
     sites.commands(a).run("group", "delete", "billing", "--yes")
-    link.until("status names the deletion", lambda: "has deleted its offset" in link.run("status"))
+    link.until("status names the deletion", lambda: "has deleted offsets" in link.run("status"))
     equal(offsets_here(), [8, 8], "the offsets after the deletion")
+    link.run("verify")
     commit(a, "billing", "orders", [1])
+    check("orders-1 is 8 here and missing" in link.run("verify", code=1), "verify names the old group's offset")
+    sites.commands(b).run("group", "delete", "billing", "--yes")
     link.until("the new group's offsets", lambda: offsets_here() == [1, OFFSET_INVALID])
     link.run("verify")
 
@@ -211,5 +214,5 @@ def run_repeats(suite: Suite, sites: Sites) -> None:
         "repeats: after a failover, they end with the copied records": fail_over_with_old_offsets,
         "repeats: an admin client passes the offset to a consumer": start_from_a_listed_offset,
         "repeats: they outlast a deletion at the source": delete_groups_at_the_source,
-        "repeats: a used group keeps its offsets until it is created again": create_a_used_group_again,
+        "repeats: a used group keeps its offsets until it is deleted here": create_a_used_group_again,
         "repeats: a group keeps its place in a third cluster": move_on_to_a_third_cluster}, long=True)

@@ -40,8 +40,11 @@ struct ComparedGroup {
     if (here.followed.contains(partition)) {
       const bool is_rewound = here.committed.contains(partition) &&
                               here.committed.at(partition).metadata == kRewoundOffsetMetadata;
-      return !is_at_source &&
-             (is_rewound || !topic.is_mirror() || here.followed.size() < here.committed.size());
+      const bool was_used_here =
+          here.has_commits || (!is_share_group(listed_here) && !listed_here.protocol.empty());
+      const bool is_cleaned_up = was_used_here && source.is_empty();
+      return !is_at_source && (is_rewound || is_cleaned_up || !topic.is_mirror() ||
+                               here.followed.size() < here.committed.size());
     }
     // A group that the source lacks and the link has not copied is this cluster's own.
     return !topic.is_mirror() || !listed_here.protocol.empty() || listed_at_source.coordinator < 0;

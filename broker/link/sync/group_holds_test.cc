@@ -146,7 +146,7 @@ TEST_F(LinkGroupHolds, FollowsADeletion) {
   here.set_mirror("in", here.mirror("in"));
   ours.groups["g"].protocol = "consumer";
   EXPECT_EQ(pass_for_a_while(), 20);
-  EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("its offset in in-0"));
+  EXPECT_THAT(groups->report().skipped.at(0).reason, testing::HasSubstr("offsets that stay here"));
   ours.groups["g"].protocol.clear();
   ours.groups["g"].marked = -1;
   EXPECT_EQ(pass_for_a_while(), 20);

@@ -60,7 +60,7 @@ struct GroupSync::Group {
   FollowedGroup status;
   GroupOffsets source;
   // The link has copied offsets in these partitions that the source now lacks. It removes those in
-  // `gone`. Those in `kept` stay, because the group has been used here.
+  // `gone`. Those in `kept` stay, because the group may have moved.
   std::vector<client::TopicPartition> gone;
   std::vector<client::TopicPartition> kept;
   // The source no longer has the offsets at which the repeats in these partitions would end.
@@ -98,8 +98,6 @@ struct GroupSync::Group {
   // A promotion waits only for the first offsets of a group that has moved, which may still have
   // members at the source too.
   void report_only_first_offsets();
-  // Sorts those of the partitions that the source lacks into `gone` and `kept`.
-  void find_deletions(std::vector<client::TopicPartition> removable, History& history);
   void report_kept_offsets(Pass& pass, const Limits& limits);
   void find_repeat_ends();
   void bound_repeats(const Limits& limits);

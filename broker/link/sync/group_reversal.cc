@@ -151,7 +151,7 @@ bool GroupSync::Group::align(Commit& commit, const GroupOffsets& theirs, std::in
   std::int64_t& offset = commit.offset.offset;
   if (at_source == theirs.committed.end()) {
     // Nothing tells which results the source has. A share group's start has no metadata, so with
-    // the link's mark it would be removed as one that the source has deleted.
+    // the link's mark it would be reported as one that the source has deleted.
     commit.offset = {.offset = std::min(offset, start),
                      .metadata = std::string(kRewoundOffsetMetadata)};
     commit.is_own = !status.is_share;

@@ -156,31 +156,6 @@ std::vector<GroupSync::Group> GroupSync::select(Pass& pass, const meta::Image& i
   return groups;
 }
 
-// A group that goes on committing in a topic at the source has not moved, whatever it did here. It
-// may have been created again, and would skip records with the offsets of its predecessor.
-void GroupSync::Group::find_deletions(std::vector<client::TopicPartition> removable,
-                                      History& history) {
-  std::erase_if(removable, [&](const client::TopicPartition& each) {
-    return source.committed.contains(each) || source.unstable.contains(each);
-  });
-  const std::set<std::string> restarted = std::exchange(history.restarted_on, {});
-  if (!here || has_members || removable.empty()) return;
-  std::set<std::string> active;
-  for (const auto& [partition, theirs] : source.committed) {
-    const auto ours = here->committed.find(partition);
-    if (restarted.contains(partition.first) || ours == here->committed.end() ||
-        (ours->second.offset != theirs.offset &&
-         !ours->second.metadata.starts_with(kProvisionalOffsetMetadata)))
-      active.insert(partition.first);
-  }
-  const bool is_used_here = history.has_had_members || here->has_commits;
-  for (client::TopicPartition& each : removable) {
-    const bool is_active = active.contains(each.first);
-    if (is_active) history.restarted_on.insert(each.first);
-    (is_used_here && !is_active ? kept : gone).push_back(std::move(each));
-  }
-}
-
 io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
   std::vector<Group*> read;
   std::vector<admin::ListedGroup> asked;
@@ -221,11 +196,17 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
     }
     add_missing_share_starts(pass.link, *image, *offsets[i], group.source);
     auto removable = removable_offsets(pass.link, *image, *offsets[i]);
+    std::erase_if(removable, [&](const client::TopicPartition& each) {
+      return group.source.committed.contains(each) || group.source.unstable.contains(each);
+    });
+    // A worker that has got no job leaves no trace, so any share group may have moved.
+    const bool may_have_moved = group.status.is_share || offsets[i]->has_commits ||
+                                histories_[group.status.name].has_had_members;
+    if (!group.has_members) (may_have_moved ? group.kept : group.gone) = std::move(removable);
     group.here = std::move(*offsets[i]);
-    group.find_deletions(std::move(removable), histories_[group.status.name]);
   }
   std::erase_if(groups, [&](const Group& each) {
-    return each.source.is_empty() && each.gone.empty() &&
+    return each.source.is_empty() && each.gone.empty() && each.kept.empty() &&
            !(each.here && depends_on_link(pass.link, *image, *each.here));
   });
   for (Group& group : groups) {

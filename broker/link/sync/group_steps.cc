@@ -271,10 +271,9 @@ void GroupSync::Group::report_kept_offsets(Pass& pass, const Limits& limits) {
   std::erase_if(kept, [&](const auto& each) { return limits.foreign.contains(each); });
   if (kept.empty()) return;
   status.has_moved = true;
-  pass.skip(status.name, "The source has deleted its offset in " + kept.front().first + "-" +
-                             std::to_string(kept.front().second) +
-                             ", which stays here because the group has been used "
-                             "here. Reset it here, or exclude it if it has moved.");
+  pass.skip(status.name,
+            "The source has deleted offsets that stay here, because the group may have moved. If "
+            "it has, exclude it. Otherwise delete it here.");
 }
 
 base::Duration GroupSync::renewal_interval() const {

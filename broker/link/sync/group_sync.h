@@ -92,8 +92,6 @@ class GroupSync {
     std::optional<Waiting> waiting;
     // A takeover could not compare these offsets with the source's, which were unstable.
     std::set<client::TopicPartition> unaligned;
-    // The group has committed in these topics at the source, where it lacks some of their offsets.
-    std::set<std::string> restarted_on;
     std::int32_t source_members = 0;
   };
   struct Dropped {
