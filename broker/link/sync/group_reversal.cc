@@ -166,8 +166,12 @@ bool GroupSync::Group::align(Commit& commit, const GroupOffsets& theirs, std::in
     offset = std::min(offset, commit.expected);
     return true;
   }
+  // An equal offset needs the link's mark too, or it would not follow a later reset.
+  if (listed_here->state == "Empty")
+    return at_source->second.offset == commit.expected &&
+           !here->followed.contains(commit.partition);
   // Members from before the takeover must not make a group that is behind count as moved.
-  return listed_here->state != "Empty" && at_source->second.offset > commit.expected;
+  return at_source->second.offset > commit.expected;
 }
 
 // A lowered offset is the link's own, so it then follows the source's in both directions.

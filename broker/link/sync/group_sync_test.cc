@@ -219,6 +219,13 @@ TEST_F(LinkGroupPass, RewindsPastDroppedRecordsOnce) {
   EXPECT_EQ(pass(), "90 moved");
 }
 
+TEST_F(LinkGroupPass, FollowsAResetOfAnOffsetThatWasEqualAtATakeOver) {
+  ours.groups["g"] = {.offsets = {{"t", 30}}, .protocol = "consumer", .marked = -1};
+  groups->on_take_over("t", {60}, 500);
+  EXPECT_EQ(pass_at(30), "30");
+  EXPECT_EQ(pass_at(10), "10 behind");
+}
+
 // Goal: a new coordinator does not rewind what the link has written since the takeover.
 TEST_F(LinkGroupPass, KeepsAFollowedOffsetWhenItRecallsATakeOver) {
   ours.end = 80;
