@@ -198,8 +198,9 @@ void compare_group(const std::string& group, const std::string& partition,
     suspect(found, {"group", group,
                     "Its offset in " + partition + " is " + std::to_string(*position.here) +
                         " here and " + (position.at_source < 0 ? "missing" : "lower") +
-                        " at the source, so it may skip records. Reset it here, or exclude it if "
-                        "it has moved."});
+                        " at the source, so it may skip records. " +
+                        (position.at_source < 0 ? "Delete the group" : "Reset it") +
+                        " here, or exclude it if it has moved."});
   }
   if (!is_group_behind(position)) return;
   suspect(found, {"group", group,
