@@ -138,9 +138,7 @@ bool OffsetRules::commit(const Call& call, const CommitOffsets& request, Turn& t
   Group* group = groups_.find(request.group_id);
   const ErrorCode refusal = check_commit(call, request, group);
   if (refusal != ErrorCode::kNone) return refuse(refusal);
-  if (has_too_many_id_bytes(request)) {
-    return refuse(ErrorCode::kInvalidCommitOffsetSize);
-  }
+  if (has_too_many_id_bytes(request)) return refuse(ErrorCode::kInvalidCommitOffsetSize);
 
   if (const auto removed = removed_by(request); group != nullptr && !removed.empty()) {
     remove_followed(*group, removed, turn);

@@ -37,6 +37,14 @@ std::vector<client::TopicPartition> removable_offsets(const meta::Link& link,
   return partitions;
 }
 
+std::vector<client::TopicPartition> lacking_in(const GroupOffsets& source,
+                                               std::vector<client::TopicPartition> partitions) {
+  std::erase_if(partitions, [&](const client::TopicPartition& each) {
+    return source.committed.contains(each) || source.unstable.contains(each);
+  });
+  return partitions;
+}
+
 // Returns whether a consumer group needs the link even if the source lacks it. A repeat needs its
 // end, and one may begin at any copied offset.
 bool depends_on_link(const meta::Link& link, const meta::Image& image, const GroupOffsets& here) {
@@ -195,14 +203,11 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
       continue;
     }
     add_missing_share_starts(pass.link, *image, *offsets[i], group.source);
-    auto removable = removable_offsets(pass.link, *image, *offsets[i]);
-    std::erase_if(removable, [&](const client::TopicPartition& each) {
-      return group.source.committed.contains(each) || group.source.unstable.contains(each);
-    });
+    auto deleted = lacking_in(group.source, removable_offsets(pass.link, *image, *offsets[i]));
     // A worker that has got no job leaves no trace, so any share group may have moved.
     const bool may_have_moved = group.status.is_share || offsets[i]->has_commits ||
                                 histories_[group.status.name].has_had_members;
-    if (!group.has_members) (may_have_moved ? group.kept : group.gone) = std::move(removable);
+    if (!group.has_members) (may_have_moved ? group.kept : group.gone) = std::move(deleted);
     group.here = std::move(*offsets[i]);
   }
   std::erase_if(groups, [&](const Group& each) {
