@@ -87,9 +87,9 @@ def find_changed_batches(sites: Sites) -> None:
     equal(link.json("verify", "--last", "1")["batches"], 20, "the last batches")
     check("matches the patterns" in link.run("verify", "--topics", "lrage", code=1), "a misspelt topic is refused")
     link.run("update", "--topics", "large,otu")
-    for options, name in (["--topics", "large,jbos"], "jbos"), ([], "otu"):
-        differences = link.json("verify", "--last", "1", *options, code=1)["differences"]
-        equal([each["name"] for each in differences], [name], "the misspelt topics among others")
+    equal(link.json("verify", "--last", "1")["uncompared_topics"], ["otu"], "the link's misspelt topics")
+    differences = link.json("verify", "--last", "1", "--topics", "large,jbos", code=1)["differences"]
+    equal([each["name"] for each in differences], ["jbos"], "the misspelt topics among others")
 
 
 def verify_mirrors_that_stand(sites: Sites) -> None:

@@ -26,7 +26,7 @@ io::Task<Try<SourceMirrors>> read_mirrors_to_verify(const CheckCall& call) {
 // ---- topics
 
 // Returns the topics that the link or the request names in full. A typo, or an ACL that hides such
-// a topic, must not pass.
+// a topic, must not go unnoticed.
 std::set<std::string_view> named_topics(const Verification& all, const meta::Image& image) {
   const meta::Link& link = all.call.link;
   std::set<std::string_view> names(all.patterns.begin(), all.patterns.end());
@@ -54,11 +54,12 @@ std::vector<std::string> page_of_topics(const Verification& all, const meta::Ima
     if (!all.selects(*at)) continue;
     const meta::Link& link = all.call.link;
     const ListedTopic* source = listing.find(*at);
-    const bool is_compared =
-        named.contains(*at) || is_compared_topic(link, image, *at, source, mirrors);
+    // A link may name a topic that the source creates later, so that alone is no difference.
+    const bool is_requested = named.contains(*at) && std::ranges::count(all.patterns, *at) > 0;
+    const bool is_compared = is_requested || is_compared_topic(link, image, *at, source, mirrors);
     const bool is_deleted_here =
         source != nullptr && meta::follows_topic(link, *at) && is_retired(link, image, *at);
-    if (!is_compared && !is_deleted_here) continue;
+    if (!is_compared && !is_deleted_here && !named.contains(*at)) continue;
     if (names.size() + look.uncompared_topics.size() == kVerifyPageSize) {
       look.next_page = *at;
       break;
@@ -114,9 +115,10 @@ io::Task<Try<void>> look_at_topics(const Verification& all, VerifyLook& look) {
   const bool has_match = std::ranges::any_of(names, [&](const std::string& each) {
     return is_compared_topic(call.link, *image, each, listing->find(each), *mirrors);
   });
+  const auto is_at_source = [&](const std::string& each) { return listing->find(each) != nullptr; };
   if (!has_match && !look.next_page && all.cursor.name.empty() && !all.patterns.empty()) {
     co_return std::unexpected(client::Error{
-        .what = look.uncompared_topics.empty()
+        .what = std::ranges::none_of(look.uncompared_topics, is_at_source)
                     ? "none of its topics matches the patterns"
                     : "the topics that match the patterns were promoted and then deleted here",
         .retriable = false});

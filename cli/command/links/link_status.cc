@@ -220,9 +220,9 @@ void verify_link(const LinkVerifyOptions& options, Context& context) {
   }
   if (!verified.uncompared_topics.empty()) {
     context.remark(fmt::format(
-        "warning: the comparison leaves out {}, which the link promoted and this cluster has "
-        "deleted. The source may have records that were never copied. If you do not need them, run "
-        "{}",
+        "warning: the comparison leaves out {}. The source lacks or hides such a topic, or the "
+        "link has promoted it and this cluster has deleted it. The source may have records that "
+        "were never copied. If you do not need them, run {}",
         quoted_names(verified.uncompared_topics),
         calls.command("update", " " + exclusion_option(calls.describe().link()))));
   }
