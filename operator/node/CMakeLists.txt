@@ -1,4 +1,4 @@
-moldau_sources(sources tests . cluster connect links)
+moldau_sources(sources tests . cluster connect links users)
 file(GLOB fakes CONFIGURE_DEPENDS test_*.cc)
 list(REMOVE_ITEM sources ${fakes})
 moldau_library(operator_node SOURCES ${sources} DEPS base wire meta io admin proto operator_types operator_plan)

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "operator/node/connect/connect_cluster.h"
-#include "operator/node/propose_user.h"
+#include "operator/node/users/tenancy.h"
 #include "operator/plan/connect/connect_names.h"
 #include "operator/plan/gateway/gateway.h"
 

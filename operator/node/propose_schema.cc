@@ -4,7 +4,7 @@
 
 #include "common/base/base64.h"
 #include "common/io/http_redirect.h"
-#include "operator/node/propose_user.h"
+#include "operator/node/users/tenancy.h"
 #include "operator/plan/cluster/saved_state.h"
 #include "operator/plan/gateway/gateway.h"
 #include "operator/plan/gateway/subject_plan.h"

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "operator/node/propose_user.h"
+#include "operator/node/users/tenancy.h"
 #include "operator/plan/cluster/saved_state.h"
 #include "operator/plan/names.h"
 #include "operator/plan/topics/topic.h"

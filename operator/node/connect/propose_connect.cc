@@ -8,7 +8,7 @@
 #include "operator/node/connect/connect_cluster.h"
 #include "operator/node/connect/image_volumes.h"
 #include "operator/node/connect/reach_workers.h"
-#include "operator/node/propose_user.h"
+#include "operator/node/users/tenancy.h"
 #include "operator/plan/connect/connect_grant.h"
 #include "operator/plan/connect/connect_names.h"
 #include "operator/plan/connect/connect_plan.h"
