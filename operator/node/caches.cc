@@ -71,7 +71,8 @@ Caches::Caches()
       deployments(by_cluster),
       ingresses(by_cluster),
       service_accounts(by_cluster),
-      workers(by_connect) {}
+      workers(by_connect),
+      namespace_cas(by_cluster) {}
 
 std::vector<JsonPtr> Caches::same_subject(Sort sort, const Json& resource) const {
   return of(sort).of(subject_index_of(resource_kind(sort).dependent, resource));
@@ -84,6 +85,7 @@ std::vector<JsonPtr> Caches::waiting_for(Sort sort, const Json& resource) const 
 Store* Caches::of(const Kind& kind) {
   if (const ResourceKind* own = resource_kind(kind)) return &of(own->sort);
   if (&kind == &kWorkerPods) return &workers;
+  if (&kind == &kNamespaceCas) return &namespace_cas;
   if (kind.name == kPods.name) return &pods;
   if (kind.name == kVolumeClaims.name) return &volume_claims;
   if (kind.name == kServices.name) return &services;

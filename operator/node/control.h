@@ -76,6 +76,8 @@ class Control {
   // The topics with that prefix, including those that reserve() announced.
   using PartitionCounts = std::map<std::string, std::int32_t>;
   io::Task<std::expected<PartitionCounts, std::string>> partition_counts(std::string prefix);
+  // The next partition_counts() does not use an earlier listing.
+  void forget_counts() { counts_at_.reset(); }
   // A plan is about to create or grow the topic. Plans that run beside it must count that.
   void reserve(const std::string& topic, std::int32_t partitions);
   // Its markers may be some seconds old, apart from the changes made through this Control.

@@ -21,6 +21,10 @@ class GuestUsers : public Users {
       user["metadata"]["creationTimestamp"] = timestamp(1'000 * ++created);
     });
   }
+  void create_namespace(const std::string& ns) {
+    server.create(kConfigMaps, {{"metadata", {{"name", "kube-root-ca.crt"}, {"namespace", ns}}}});
+  }
+  void create_topic(const char* name) { nodes.cluster("n", "demo").topics[name] = {{1, 1}, {{1}}}; }
   bool may_read(const std::string& user, const char* topic) const {
     const std::vector<auth::Acl> all(access.acls.begin(), access.acls.end());
     const auth::Acl* rule = auth::explain(all, {"User:" + user, "", auth::Resource::kTopic, topic,
@@ -70,6 +74,7 @@ TEST_F(GuestUsers, CannotReadALongerPrefix) {
   EXPECT_FALSE(may_read("pay_app", "pay-prod-cards"));
   expect_quiet(seconds(6));
   uninstall();
+  create_topic("pay-prod-cards");
   server.remove(kUsers, "pay-prod", "app");
   apply_guest("pay", "direct", {{"acls", {{"consume", {"pay-prod-cards", "pay-orders"}}}}});
   install();
@@ -79,6 +84,41 @@ TEST_F(GuestUsers, CannotReadALongerPrefix) {
   EXPECT_FALSE(may_read("pay_direct", "pay-prod-cards") || may_read("pay_app", "pay-prod-cards"));
 }
 
+// Goal: the topics of a namespace are private although it has no resource, and a new User has no
+// access to them at any moment. Method: somebody else creates the topic before the User exists.
+TEST_F(GuestUsers, CannotReadANamespaceWithoutResources) {
+  create_namespace("pay-prod");
+  start_all();
+  create_topic("pay-prod-cards");
+  apply_guest("pay", "app");
+  EXPECT_TRUE(until(
+      [&] {
+        EXPECT_FALSE(may_read("pay_app", "pay-prod-cards"));
+        return all_ready();
+      },
+      seconds(5)));
+  EXPECT_TRUE(may_read("pay_app", "pay-orders"));
+  expect_quiet(seconds(6));
+}
+
+// Goal: a new namespace gets its prefix at once, and keeps it until it and its topics are gone.
+TEST_F(GuestUsers, YieldAPrefixWhileItsNamespaceOrTopicsExist) {
+  apply_guest("pay", "app");
+  start_all();
+  const auto before = access.acls;
+  for (const char* ns : {"pay-a", "pay-b", "web"}) create_namespace(ns);
+  ASSERT_TRUE(until([&] { return !may_read("pay_app", "pay-b-1"); }, seconds(1)));
+  EXPECT_FALSE(may_read("pay_app", "pay-a-1"));
+  create_topic("pay-a-1");
+  for (const char* ns : {"pay-a", "pay-b"}) server.remove(kConfigMaps, ns, "kube-root-ca.crt");
+  ASSERT_TRUE(until([&] { return may_read("pay_app", "pay-b-1"); }, seconds(1)));
+  EXPECT_FALSE(may_read("pay_app", "pay-a-1"));
+  nodes.cluster("n", "demo").topics.clear();
+  uninstall();
+  install();
+  EXPECT_TRUE(until([&] { return access.acls == before; }, seconds(5)));
+}
+
 // Goal: an upgrade revokes what an earlier release granted, and both tenants keep their own topics.
 // Method: the records and the denials are removed while no operator runs.
 TEST_F(GuestUsers, LoseWhatAnEarlierReleaseGranted) {
@@ -86,7 +126,7 @@ TEST_F(GuestUsers, LoseWhatAnEarlierReleaseGranted) {
   apply_guest("pay-prod", "app");
   start_all();
   uninstall();
-  nodes.cluster("n", "demo").topics["pay-prod-cards"] = {{1, 1}, {{1}}};
+  create_topic("pay-prod-cards");
   std::erase_if(access.acls, [](const auth::Acl& each) {
     return each.permission == auth::Permission::kDeny && !UserMarker::read(each);
   });
@@ -106,8 +146,9 @@ TEST_F(GuestUsers, LoseWhatAnEarlierReleaseGranted) {
 TEST_F(GuestUsers, CannotTakeNamesThatAreInUse) {
   apply_guest("pay", "app");
   start_all();
-  nodes.cluster("n", "demo").topics["pay-eu-orders"] = {{1, 1}, {{1}}};
+  create_topic("pay-eu-orders");
   world.run_for(seconds(3));
+  create_namespace("pay-eu");
   apply_guest("pay-eu", "app");
   ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
   expect_quiet(seconds(20));

@@ -62,6 +62,7 @@ void Informer::page_came(std::uint64_t life, ApiResult<Json> page) {
   call.kind = scope_.kind;
   call.ns = scope_.ns;
   call.label_selector = scope_.label_selector;
+  call.only_name = scope_.kind->only_name;
   call.limit = scope_.page;
   call.continue_token = continue_;
   api_.call(std::move(call), [self = self_, life](ApiResult<Json> result) {

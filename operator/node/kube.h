@@ -28,6 +28,7 @@ struct Kind {
   std::string_view plural;
   std::string_view name;  // "Pod"
   bool namespaced = true;
+  std::string_view only_name = {};  // An informer follows only the objects of this name.
 
   std::string api_version() const {
     return group.empty() ? std::string(version) : std::string(group) + "/" + std::string(version);
@@ -56,6 +57,9 @@ inline constexpr Kind kWorkerPods = kPods;
 inline constexpr Kind kVolumeClaims{"", "v1", "persistentvolumeclaims", "PersistentVolumeClaim"};
 inline constexpr Kind kServices{"", "v1", "services", "Service"};
 inline constexpr Kind kConfigMaps{"", "v1", "configmaps", "ConfigMap"};
+// Kubernetes publishes this ConfigMap in every namespace. It shows which namespaces exist to an
+// operator that has no permission for the Namespaces themselves.
+inline constexpr Kind kNamespaceCas{"", "v1", "configmaps", "ConfigMap", true, "kube-root-ca.crt"};
 inline constexpr Kind kDisruptionBudgets{"policy", "v1", "poddisruptionbudgets",
                                          "PodDisruptionBudget"};
 inline constexpr Kind kLeases{"coordination.k8s.io", "v1", "leases", "Lease"};

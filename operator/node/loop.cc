@@ -107,6 +107,7 @@ void Operator::enqueue_written(const Plan& plan) {
 
 void Operator::changed(const Kind& kind, const Json& object, bool gone) {
   const std::string ns = meta_namespace(object);
+  if (&kind == &kNamespaceCas) return namespace_changed(ns);
   if (const ResourceKind* own = resource_kind(kind)) {
     if (!own->is_dependent()) return cluster_changed(object, gone);
     enqueue(own->sort, ns, meta_name(object));
@@ -140,6 +141,7 @@ void Operator::cluster_changed(const Json& object, bool gone) {
   if (std::exchange(followed_[cluster_index(ns, name)].is_present, present) != present)
     enqueue_dependents(ns, name);
   if (present) follow_routes(object);
+  if (present) follow_namespaces(object);
   if (gone) {
     followed_.erase(cluster_index(ns, name));
     observer_.forget(ns, name);

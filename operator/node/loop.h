@@ -88,6 +88,8 @@ class Operator {
     return !kind.needs_issuer || config_.settings.issuer != nullptr;
   }
   void follow_routes(const Json& cluster);
+  void follow_namespaces(const Json& cluster);
+  void namespace_changed(const std::string& ns);
   void follow_accounts(const Json& cluster);
   void follow_gateway(const Json& cluster);
   Listing listing_of(const Kind& kind, const std::string& ns) const;

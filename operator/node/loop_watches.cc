@@ -3,6 +3,7 @@
 #include <array>
 
 #include "operator/node/loop.h"
+#include "operator/node/users/tenancy.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/names.h"
 
@@ -61,6 +62,21 @@ void Operator::follow_routes(const Json& cluster) {
     if (type == "tlsRoute")
       follow(is_early ? kEarlyTlsRoutes : kTlsRoutes, ns, label::kCluster, true);
   }
+}
+
+// These watches are not optional, so no User is planned before they are complete.
+void Operator::follow_namespaces(const Json& cluster) {
+  if (follower_of(kNamespaceCas, meta_namespace(cluster)) != nullptr ||
+      !tenants_of(caches_, cluster).keeps_records())
+    return;
+  if (config_.namespaces.empty()) follow(kNamespaceCas, "", "");
+  for (const std::string& ns : config_.namespaces) follow(kNamespaceCas, ns, "");
+}
+
+// Until the first list is complete, the Users are waiting for their plans anyway.
+void Operator::namespace_changed(const std::string& ns) {
+  if (listing_of(kNamespaceCas, ns) == Listing::kComplete)
+    enqueue_all(Sort::kUser, users_covering(caches_, ns));
 }
 
 void Operator::follow_accounts(const Json& cluster) {

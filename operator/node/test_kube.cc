@@ -380,6 +380,8 @@ void TestApi::deliver() {
       const std::string& ns = follower->request.ns;
       if (!ns.empty() && meta_namespace(each.object) != ns) continue;
       if (!selected(each.object, follower->request.label_selector)) continue;
+      const std::string_view only = follower->request.kind->only_name;
+      if (!only.empty() && meta_name(each.object) != only) continue;
       follower->handler.on_event({each.type, each.object});
     }
   }

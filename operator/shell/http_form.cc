@@ -107,6 +107,8 @@ std::string watch_target(const WatchRequest& request, std::chrono::seconds timeo
   query.add("resourceVersion", request.resource_version);
   query.add("timeoutSeconds", std::to_string(timeout.count()));
   if (!request.label_selector.empty()) query.add("labelSelector", request.label_selector);
+  if (!request.kind->only_name.empty())
+    query.add("fieldSelector", "metadata.name=" + std::string(request.kind->only_name));
   return path_of(*request.kind, request.ns) + query.text();
 }
 

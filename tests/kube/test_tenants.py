@@ -155,14 +155,18 @@ def overlapping(world, namespace):
         acls = dict.fromkeys(("produce", "consume", "groups"), [name + "-*"])
         world.user(name, "app", reason, clusterRef={"name": "demo", "namespace": namespace}, rights=acls)
 
-    with world.namespace("pay") as pay, world.namespace("pay-prod") as prod, world.namespace("pay-eu") as late:
+    with world.namespace("pay") as pay, world.namespace("pay-prod") as prod:
+        world.topic(namespace, "demo", "pay-prod-cards", 1, 1)
+        world.topic(namespace, "demo", "pay-eu-orders", 1, 1)
+        join(pay)
+        expect(run_script(world, pay, READ, "pay-prod-cards", "pay-b"), "TOPIC_AUTHORIZATION_FAILED")
+        join(prod)
         for name, topic in (pay, "pay-eu-orders"), (prod, "pay-prod-cards"):
-            join(name)
-            world.topic(namespace, "demo", topic, 1, 1)
             expect(try_client(world, name, "app", topic), "written")
         expect(run_script(world, prod, READ, "pay-prod-cards", "pay-prod-a"), "was read")
         expect(run_script(world, pay, READ, "pay-eu-orders", "pay-prod-a"), "GROUP_AUTHORIZATION_FAILED")
-        join(late, "NotAllowed")
+        with world.namespace("pay-eu") as late:
+            join(late, "NotAllowed")
         expect(run_script(world, pay, READ, "pay-eu-orders", "pay-a"), "was read")
         # The topic stays private without its tenant's Users, also from a User that is new.
         for name in prod, pay:

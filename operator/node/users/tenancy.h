@@ -14,11 +14,17 @@ namespace kube {
 struct Tenancy {
   TenantsSeen seen;
   std::string error;  // If it is set, `seen` is incomplete, and the plan must change nothing.
-  std::optional<AlterUser> record;  // The resource's namespace has to be recorded first.
+  std::optional<AlterUser> record;  // The records of the tenants have to change first.
 
   // Adds `record` to a plan that was made with `error`. Only a failure is worth a status.
   void add_record(bool has_failed, Plan& plan) const;
 };
+
+// Returns the grants of the Cluster's spec in force, without the recorded namespaces.
+Tenants tenants_of(const Caches& caches, const Json& cluster);
+
+// Returns the Users whose prefix covers the one that an entry * gives to that namespace.
+std::vector<JsonPtr> users_covering(const Caches& caches, const std::string& name_space);
 
 // It asks the controllers only if the Cluster's prefixes can overlap.
 io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonPtr resource);

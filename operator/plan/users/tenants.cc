@@ -145,6 +145,17 @@ std::set<std::string> Tenants::wildcard_prefixes(const std::string& name_space) 
   return out;
 }
 
+bool Tenants::covers(const std::string& outer, const std::string& inner) const {
+  if (outer == inner || outer == home_) return false;
+  for (const Json* entry : {entry_for(users_, outer), entry_for(topics_, outer)}) {
+    if (entry == nullptr || !yields_to_others(*entry)) continue;
+    for (const std::string& each : wildcard_prefixes(inner)) {
+      if (each.starts_with(prefix_of(*entry, outer))) return true;
+    }
+  }
+  return false;
+}
+
 std::optional<std::string> Tenants::why_not_admitted(const Json& resource,
                                                      const std::vector<Json>& others,
                                                      const std::set<std::string>& topics) const {
@@ -152,7 +163,8 @@ std::optional<std::string> Tenants::why_not_admitted(const Json& resource,
   const std::string created = text_at(resource, {"metadata", "creationTimestamp"});
   for (const Json& other : others) {
     const std::string owner = text_at(other, {"metadata", "namespace"});
-    if (lacks_record(owner) || text_at(other, {"metadata", "creationTimestamp"}) >= created)
+    if (lacks_record(owner) ||
+        (!created.empty() && text_at(other, {"metadata", "creationTimestamp"}) >= created))
       continue;
     const Json entry = grant(text_at(other, {"kind"}) == "Topic" ? topics_ : users_, owner);
     // Kafka Connect derives some names from no tenant's prefix.

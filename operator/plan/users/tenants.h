@@ -3,8 +3,9 @@
 // topicNamespaces grants that prefix. This code is pure.
 //
 // An entry * stands for namespaces that the spec does not name. If its prefixes can overlap others,
-// each such namespace is recorded in the cluster before it gets any right. The record outlasts the
-// namespace's resources, as its topics do (docs/decisions/0026-user-markers.md).
+// each such namespace is recorded in the cluster before it gets any right, and before a namespace
+// whose prefix covers its own does. The record lasts as long as the namespace or its topics
+// (docs/decisions/0026-user-markers.md).
 #pragma once
 
 #include <map>
@@ -39,8 +40,11 @@ class Tenants {
   bool lacks_record(const std::string& name_space) const;
   // Returns the prefixes that an entry * gives to the namespace.
   std::set<std::string> wildcard_prefixes(const std::string& name_space) const;
+  // Whether `outer` has to yield a prefix that an entry * gives to `inner`, once that is recorded.
+  bool covers(const std::string& outer, const std::string& inner) const;
   // Returns why the namespace of `resource` may not be recorded: it would take names that an older
-  // User or Topic among `others` uses. `topics` are those that exist under its prefixes.
+  // User or Topic among `others` uses. `topics` are those that exist under its prefixes. A
+  // resource without a creation time is the youngest.
   std::optional<std::string> why_not_admitted(const Json& resource, const std::vector<Json>& others,
                                               const std::set<std::string>& topics) const;
 

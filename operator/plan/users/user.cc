@@ -204,7 +204,8 @@ class UserPlan {
     if (!trust.pem.empty()) secret.put_trust(trust.pem, issuer_);
     add_client_settings(have_.cluster, *listener, name_, secret.data);
     if (auto change = secret.change()) plan_.actions.emplace_back(std::move(*change));
-    status_fields_["secret"] = spec.secret;
+    // The field also proves that the user has had its rights.
+    if (have_.user) status_fields_["secret"] = spec.secret;
     return problem;
   }
 
