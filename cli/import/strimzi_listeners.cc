@@ -216,6 +216,10 @@ void set_oauth(const Yaml& from, const Yaml& to, const Report& report) {
     if (each.ends_with("Claim") && value.Scalar().starts_with('['))
       report.problem(title + " has a nested " + each + ", but Moldau reads only top-level claims");
   }
+  if (!scalar_at(to, "oauth/userNamePrefix").empty() &&
+      !scalar_at(to, "oauth/fallbackUserNameClaim").empty() &&
+      scalar_at(to, "oauth/fallbackUserNamePrefix").empty())
+    report.problem(title + " needs oauth.fallbackUserNamePrefix, because it has a userNamePrefix");
   const Yaml trusted = yaml_at(from, "tlsTrustedCertificates");
   if (trusted.IsSequence() && trusted.size() == 1 &&
       !scalar_at(trusted[0], "certificate").empty()) {

@@ -86,6 +86,8 @@ TEST(ImportStrimzi, AddressesAndClaims) {
       {"name": "team", "value": "pay"}, {"name": "roles", "value": "k"}]})"));
   EXPECT_THAT(from_kafka(listeners + "\"@.team == 'pay' || @.a == 'b'\"}}]").problems,
               testing::ElementsAre(testing::HasSubstr("customClaimCheck")));
+  EXPECT_THAT(from_kafka(listeners + "\"@.a == 'b'\", userNamePrefix: 'sso:'}}]").problems,
+              testing::ElementsAre(testing::HasSubstr("needs oauth.fallbackUserNamePrefix")));
 }
 
 // Goal: nothing has a name that Strimzi's objects have. Method: a cluster with a user.

@@ -78,6 +78,12 @@ std::expected<void, Error> read_tokens(const Scope& scope, ListenerSecurity& to)
       value("sasl.oauthbearer.allow.unverified.audience") != "true") {
     return invalid_setting("sasl.oauthbearer.expected.audience", needed);
   }
+  if (!to.token_rules.user_prefix.empty() && !to.token_rules.fallback_claim.empty() &&
+      to.token_rules.fallback_prefix.empty()) {
+    return invalid_setting("moldau.oauth.fallback.user.prefix",
+                           "it is required with moldau.oauth.user.prefix, because a name from the "
+                           "fallback claim could otherwise be that of any other user");
+  }
   if (!to.key_set.token_file.empty() && !to.key_set.url.starts_with("https:")) {
     return invalid_setting("moldau.jwks.token.file",
                            "the token is sent only to an https:// JWKS endpoint");

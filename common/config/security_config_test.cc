@@ -86,6 +86,11 @@ TEST_F(SecurityConfigTest, TokensRequireKeysIssuerAndAudience) {
     settings["sasl.oauthbearer." + key] = "http://idp.test/";
   }
   EXPECT_EQ(invalid_key(), "");
+  settings["moldau.oauth.fallback.user.claim"] = "azp";
+  EXPECT_EQ(invalid_key(), "");
+  settings["moldau.oauth.user.prefix"] = "sso:";
+  EXPECT_EQ(invalid_key(), "moldau.oauth.fallback.user.prefix");
+  settings["moldau.oauth.fallback.user.prefix"] = "app:";
   settings["moldau.jwks.token.file"] = "/token";
   EXPECT_EQ(invalid_key(), "moldau.jwks.token.file");
 }

@@ -156,6 +156,8 @@ TEST(ClusterSpec, ChecksAddressesAndClaims) {
             "already has this address"},
            {oauth + R"("jwksCA": {"secretName": "a"}})", "jwksCA: requires a jwksUrl"},
            {oauth + R"("fallbackUserNamePrefix": "a"})", "requires fallbackUserNameClaim"},
+           {oauth + R"("userNamePrefix": "a", "fallbackUserNameClaim": "b"})",
+            "fallbackUserNamePrefix: is required"},
            {oauth + R"("requiredClaims": [{"name": "a", "value": "b,c=d"}]})",
             "value: must match"}})
     EXPECT_THAT(with(fields), testing::HasSubstr(wanted));

@@ -20,6 +20,10 @@ void look_at_listener(const ListenerSpec& listener, const std::string& at,
     out.push_back({at + ".oauth.jwksCA", "requires a jwksUrl that starts with https://"});
   if (oauth.contains("fallbackUserNamePrefix") && !oauth.contains("fallbackUserNameClaim"))
     out.push_back({at + ".oauth.fallbackUserNamePrefix", "requires fallbackUserNameClaim"});
+  // A name without a prefix could be that of a User, which userNamePrefix is there to prevent.
+  if (oauth.contains("userNamePrefix") && oauth.contains("fallbackUserNameClaim") &&
+      !oauth.contains("fallbackUserNamePrefix"))
+    out.push_back({at + ".oauth.fallbackUserNamePrefix", "is required with userNamePrefix"});
 }
 
 // Clients that are told one address for two brokers reach only one of them.
