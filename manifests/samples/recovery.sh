@@ -77,6 +77,13 @@ save() {
   done
 }
 
+# has_other_leader POD TOPIC PARTITION fails unless another broker leads the partition, and so has all its records.
+has_other_leader() {
+  moldau partition list "$2" | grep -E "^[^ ]+ +$3 +[0-9]" | grep -Eqv "^[^ ]+ +$3 +${1##*-} " && return
+  echo "$1: no other broker leads $2-$3, so this replica may be the only complete one" >&2
+  return 1
+}
+
 # copy_topic SOURCE TOPIC replaces the files of all replicas of those partitions that have a directory in SOURCE.
 copy_topic() {
   local pod replicas replica copied= checkpoint=log-start-offset-checkpoint

@@ -110,12 +110,21 @@ def repair_replica(procedure, site):
     broker = cluster.broker(cluster.partition("orders")["leader"])
     flip_bit(segments(broker, "orders")[0], RECORDS[1])
 
-    procedure.run(cluster, broker, **NAMES)
+    [block] = procedure.blocks
+    procedure.run(cluster, broker, BROKER=str(broker.id), **NAMES)
     equal(os.listdir(backup_of(broker)), ["orders-0"], "what was moved away")
     broker.await_ready()
     cluster.await_in_sync("orders", cluster.brokers)
     equal(cluster.consume("orders"), RECORDS, "the records")
     cluster.check_replicas_hold("orders", RECORDS)
+
+    cluster.moldau("topic", "create", "only", "-p", "1", "-r", "1")
+    cluster.produce("only", RECORDS)
+    broker = cluster.broker(cluster.partition("only")["leader"])
+    flip_bit(segments(broker, "only")[0], RECORDS[1])
+    names = NAMES | {"TOPIC": "only", "BROKER": str(broker.id)}
+    said = procedure.run_on(broker, block.split("systemctl start")[0], cluster, names)
+    check("was not replaced" in said and segments(broker, "only"), f"the only replica was moved: {said}")
 
 
 def restore_segment(procedure, site):

@@ -85,6 +85,24 @@ def repair_replica(book, heading):
     check_saved(book, 1, RECORDS[2:])
     book.check_whole("damaged", RECORDS)
 
+    book.shell("moldau topic create only -p 1 -r 1")
+    book.produce("only", RECORDS)
+    [number] = (each for each in ALL if book.attempt(f"has_other_leader {broker(each)} only 0")[0] != 0)
+    book.shell(f"stop_nodes {broker(number)}")
+    file = Path(segments(book.holder(number, "only"), "only")[0])
+    intact = file.read_bytes()
+    flip_bit(file, RECORDS[1])
+    book.shell("start_nodes")
+    book.wait("the broker is back", lambda: (report := book.health()) and "broker-away" not in report)
+    status, _, errors = book.attempt(book.sections[heading][0], **names("only", number))
+    check(status != 0 and "may be the only complete one" in errors, f"status {status}: {errors}")
+    check(RECORDS[-1].encode() in file.read_bytes(), "the only replica has lost its records")
+    file.write_bytes(intact)
+    book.shell("start_nodes")
+    book.await_healthy()
+    equal(book.consume("only"), RECORDS, "the records")
+    book.shell("moldau topic delete only --yes")
+
 
 def restore_segment(book, heading):
     with_records(book, "everywhere")
