@@ -290,6 +290,7 @@ void RandomCluster::check() {
       check_partition(key, before, now);
       check_data(key, before, now);
       check_storage(key, before, now);
+      check_restarts(key, now);
     }
   }
 }

@@ -11,6 +11,7 @@
 //   - whose last member in sync lost its disk has no leader until an unclean election
 //   - who is unfenced had applied its registration
 //   - nobody leads or joins whose log directory is known to have failed
+//   - no broker may restart without which a partition that takes writes would stop taking them
 #pragma once
 
 #include <cstdint>
@@ -47,6 +48,7 @@ class RandomCluster {
     int eligible = 0;  // leaders from the ELR
     int reassigned = 0;
     int lost = 0;  // ISRs whose last member lost its disk
+    int restarts_refused = 0;
   };
   const Counts& counts() const { return counts_; }
 
@@ -78,6 +80,7 @@ class RandomCluster {
   void finish_replicas();
   void tell_directories(const RandomEvent& event);
   void check_storage(const Key& key, const meta::Partition* before, const meta::Partition& now);
+  void check_restarts(const Key& key, const meta::Partition& now);
   void propose(const RandomEvent& event);
   void deliver(const RandomEvent& event);
   void acknowledge(const Key& key);

@@ -90,4 +90,21 @@ void RandomCluster::check_storage(const Key& key, const meta::Partition* before,
   }
 }
 
+// A broker with a failed or full disk may restart more freely, which must not harm the partitions
+// that still work.
+void RandomCluster::check_restarts(const Key& key, const meta::Partition& now) {
+  const TopicRules rules = TopicRules::of(image_->topic(key.first)->configs, *image_, settings_);
+  const std::size_t least = rules.min_isr_of(now.replicas, now.adding);
+  if (now.leader == meta::kNoBroker || now.isr.size() != least || now.replicas.size() <= least ||
+      meta::storage_of(*image_->broker(now.leader), now.directories) != meta::Storage::kGood)
+    return;
+  for (base::BrokerId id : now.isr) {
+    proto::MayRestartRequest request;
+    request.set_broker_id(id.value());
+    if (may_restart(request, *image_, settings_).reply.yes())
+      violate(key.first + ": a broker may restart although writes depend on it");
+    ++counts_.restarts_refused;
+  }
+}
+
 }  // namespace controller::cluster

@@ -40,12 +40,14 @@ TEST(RandomClusterTest, LongLives) {
     all.refusals += cluster.counts().refusals;
     all.eligible += cluster.counts().eligible;
     all.reassigned += cluster.counts().reassigned;
+    all.restarts_refused += cluster.counts().restarts_refused;
   }
   EXPECT_GT(all.elections, 1000);
   EXPECT_GT(all.joins, 300);
   EXPECT_GT(all.refusals, 300);
   EXPECT_GT(all.eligible, 10);
   EXPECT_GT(all.reassigned, 300);
+  EXPECT_GT(all.restarts_refused, 300);
 }
 
 }  // namespace
