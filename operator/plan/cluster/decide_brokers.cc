@@ -177,7 +177,8 @@ ScaleDown judge_scale_down(Draft& draft) {
   if (replicas.replication_factor_max <= wanted) {
     const std::int32_t needed =
         std::max(replicas.replication_factor_max, std::min(wanted, kDefaultFactor));
-    return serving >= needed ? ScaleDown::kPossible : ScaleDown::kNotYet;
+    const bool are_reachable = serving >= needed && unsettled_broker(draft) == nullptr;
+    return are_reachable ? ScaleDown::kPossible : ScaleDown::kNotYet;
   }
   draft.degraded.push_back(
       {reason::kScaleDownBlocked,
@@ -197,9 +198,12 @@ void decide_pool(Draft& draft, const NodePool& pool, ScaleDown scale_down) {
     // A broker that takes no new replicas anyway can always be drained.
     const bool is_idle = draft.control != nullptr && !is_serving(draft, node);
     if (i >= wanted && scale_down == ScaleDown::kNotYet && node.stays() && !is_idle) {
+      const DraftNode* unsettled = unsettled_broker(draft);
       draft.progress.push_back(
           {reason::kDraining,
-           called(node) + " will be drained once the remaining brokers and a controller run."});
+           called(node) + " will be drained once " +
+               (unsettled != nullptr ? unsettled->pod_name + " has been ready for minReadySeconds."
+                                     : "the remaining brokers and a controller run.")});
     } else if (i >= wanted && scale_down != ScaleDown::kImpossible) {
       if (chosen || !node.stays()) let_drain(draft, node);
     } else if (node.marks.state == NodeState::kDraining) {

@@ -2,7 +2,7 @@
 // file also reports how far such moves and those of drains are.
 #include <algorithm>
 
-#include "operator/plan/cluster/draft.h"
+#include "operator/plan/cluster/restart_safety.h"
 #include "operator/types/conditions.h"
 
 namespace kube {
@@ -72,6 +72,13 @@ void even_out(Draft& draft) {
     all_there = all_there && each->stays() && seen != nullptr && !seen->fenced && !seen->draining;
   }
   if (!pending || !all_there) return;
+  // A move can make its target the leader, so clients have to be able to reach that first.
+  if (const DraftNode* unsettled = unsettled_broker(draft)) {
+    draft.progress.push_back({reason::kEveningOut, "Replicas will be rebalanced once " +
+                                                       unsettled->pod_name +
+                                                       " has been ready for minReadySeconds."});
+    return;
+  }
   draft.progress.push_back(
       {reason::kEveningOut, "Replicas are being rebalanced onto the new brokers."});
   if (draft.finds(FindingSeen::Kind::kReassigning)) return;

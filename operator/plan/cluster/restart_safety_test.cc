@@ -186,5 +186,24 @@ TEST(RestartSafety, ExternalListenerSlowsRestartsAndEvictions) {
   EXPECT_TRUE(is_open(world));
 }
 
+// Goal: no replica moves, and so no leadership, until clients can reach a new broker.
+TEST(RestartSafety, MovesWaitForANewBroker) {
+  for (const char* pools : {R"({"brokers": {"replicas": 4}})",
+                            R"({"brokers": {"replicas": 2},
+                                "brokerPools": [{"name": "new", "replicas": 1}]})"}) {
+    World world = installed({{"updatePolicy", {{"minReadySeconds", 60}}}});
+    world.now += 60'000;
+    world.first_load = 0;
+    const base::WallMs start = world.now;
+    world.cluster["spec"].merge_patch(Json::parse(pools));
+    run(world, {}, [&] {
+      if (world.now >= start + 60'000 || !world.brokers.contains(4)) return;
+      EXPECT_EQ(world.brokers.at(4).replicas, 0) << pools;
+      EXPECT_FALSE(world.brokers.at(3).draining) << pools;
+    });
+    EXPECT_GT(world.brokers.at(4).replicas, 0) << pools;
+  }
+}
+
 }  // namespace
 }  // namespace kube
