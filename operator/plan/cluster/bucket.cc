@@ -11,6 +11,8 @@ namespace {
 
 // Brokers claim a free prefix within seconds of their start.
 constexpr base::WallMs kClaimTimeoutMs = 60'000;
+constexpr const char* kTopicsUnknown =
+    "The brokers keep their bucket until the controller has listed which topics are tiered.";
 
 // The brokers keep the last spec that worked. Those of a new cluster wait.
 void hold_bucket_change(Draft& draft) {
@@ -94,8 +96,11 @@ Condition change_condition(Draft& draft, const std::string& wanted) {
                                 "." + complaint_of_brokers(draft));
   }
   hold_bucket_change(draft);
+  const bool is_restoring = seen.is_drill || seen.restore == BucketSeen::Restore::kUnderWay;
+  if (!is_restoring && !draft.control->replicas)
+    return bucket_not_ready(draft.progress, reason::kWaitingForBucket, kTopicsUnknown);
   const std::string advice =
-      seen.is_drill || seen.restore == BucketSeen::Restore::kUnderWay
+      is_restoring
           ? "during a restore or a drill."
           : "while a topic is tiered. To move, copy all objects and set moldau.s3.moved.from to " +
                 seen.location + " in spec.config.";
@@ -175,6 +180,8 @@ void check_bucket_removal(Draft& draft) {
   draft.questions.all_topics = true;
   if (draft.now == 0 || draft.control->bucket.has_no_tiered_topics) return;
   hold_bucket_change(draft);
+  if (!draft.control->replicas)
+    return draft.progress.push_back({reason::kWaitingForBucket, kTopicsUnknown});
   const Note note{reason::kBucketChanged,
                   "The spec no longer names a bucket, but topics are tiered in " +
                       draft.control->bucket.location +
