@@ -58,7 +58,7 @@ inline constexpr const char* kMadeFor = "moldau.dev/made-for";
 inline constexpr const char* kSavedState = "moldau.dev/record";
 // Put by people on a Pod: "true" asks for a safe restart.
 inline constexpr const char* kRestart = "moldau.dev/restart";
-// Put by people on a Cluster: with "true" the operator writes nothing but the status.
+// Put by people on a Cluster: with "true" the operator writes only the status and the budgets.
 inline constexpr const char* kPause = "moldau.dev/pause-reconciliation";
 // Put by people on a ClusterLink or a Connect: with "true" it starts although its Cluster is a
 // drill.
