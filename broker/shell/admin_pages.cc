@@ -74,17 +74,16 @@ void AdminPages::show(Broker& broker, bool kafka_names) {
 }
 
 io::IoResult<io::Address> AdminPages::start(const io::Address& address,
-                                            const std::string& token_file,
-                                            const host::TlsWatch& certificates) {
+                                            const std::string& token_file, const Keyring& keyring) {
   host::HttpAdminOptions options;
   options.address = address;
-  options.tls = certificates.http();
+  options.tls = keyring.certificates().http();
   http_ = std::make_unique<host::HttpAdmin>(options, diag_);
   health_.serve_on(*http_);
   host::serve_metrics(*http_, metrics_, token_file);
-  const auto security = [this, &certificates](const host::HttpRequest&) {
+  const auto security = [this, &keyring](const host::HttpRequest&) {
     return host::HttpReply{
-        200, certificates.report() + "quiet_seconds " + std::to_string(quiet_seconds()) + "\n"};
+        200, keyring.report() + "quiet_seconds " + std::to_string(quiet_seconds()) + "\n"};
   };
   // The operator reads it without TLS. It has no secrets.
   http_->route("GET", "/security", security, host::HttpAdmin::Plaintext::kAllowed);

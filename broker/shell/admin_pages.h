@@ -7,11 +7,11 @@
 #include <string>
 
 #include "broker/broker.h"
+#include "broker/shell/security/keyring.h"
 #include "common/base/mutex.h"
 #include "common/host/http/http_admin.h"
 #include "common/host/metrics/metrics.h"
 #include "common/host/reactor/reactor_pool.h"
-#include "common/host/tls/tls_watch.h"
 
 namespace broker::shell {
 
@@ -21,7 +21,7 @@ class AdminPages {
   AdminPages(host::ReactorPool& pool, base::Diag& diag);
   // The bound address. Port 0 picks one. The pool must run for /livez to be answered well.
   io::IoResult<io::Address> start(const io::Address& address, const std::string& token_file,
-                                  const host::TlsWatch& certificates);
+                                  const Keyring& keyring);
   // The broker has started, and outlives this: from now on its parts are shown.
   void show(Broker& broker, bool kafka_names);
   host::Metrics& metrics() { return metrics_; }

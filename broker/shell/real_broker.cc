@@ -122,7 +122,7 @@ std::expected<void, std::string> RealBroker::open() {
   host::return_memory_when_idle();
   pool_.start();
   const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port},
-                                 config_.security->metrics_token_file, keyring_.certificates());
+                                 config_.security->metrics_token_file, keyring_);
   if (!http) {
     pool_.stop();
     return std::unexpected("moldau.http.listen: " + http.error().what);

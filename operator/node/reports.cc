@@ -15,6 +15,8 @@ NodeReport parse_report(std::string_view page) {
   for (const std::string_view line : base::split(page, '\n')) {
     const std::string_view value = line.substr(line.find(' ') + 1);
     if (line.starts_with("certificates ")) out.certificates = value;
+    if (line.starts_with("no_token_keys "))
+      out.listeners_without_keys.insert(base::to_lower(std::string(value)));
     if (line.starts_with("quiet_seconds ") && value.size() < 12)
       std::from_chars(value.begin(), value.end(), out.quiet_seconds);
   }

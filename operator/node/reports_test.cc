@@ -35,7 +35,8 @@ TEST_F(ReportsTest, RequestsDoNotPileUp) {
 // Goal: no plan relies on a report once a later request has failed, or the report has expired.
 TEST_F(ReportsTest, DropsAReportAfterAFailureOrItsExpiry) {
   reports.ask(pod);
-  requests.back()("certificates abc\nunknown\nquiet_seconds 12\n");
+  requests.back()("certificates abc\nunknown\nno_token_keys SSO\nquiet_seconds 12\n");
+  EXPECT_TRUE(reports.recent().at("u").listeners_without_keys.contains("sso"));
   EXPECT_EQ(reports.recent().at("u").certificates, "abc");
   EXPECT_EQ(reports.recent().at("u").quiet_seconds, 12);
   reports.ask(pod);

@@ -32,6 +32,7 @@ struct SecretSeen {
 struct NodeReport {
   std::string certificates;        // their fingerprint
   std::int64_t quiet_seconds = 0;  // without a plain client
+  std::set<std::string> listeners_without_keys = {};
 };
 
 // ---- what the active controller says

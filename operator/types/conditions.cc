@@ -129,6 +129,9 @@ constexpr ReasonMeaning kMeanings[] = {
      "No listener accepts the authentication that the user, the gateway, the workers or the "
      "operator need.",
      "Add such a listener to the Cluster."},
+    {reason::kNoTokenKeys, "Cluster",
+     "A broker has not got the keys that sign a listener's tokens, so it refuses them all.",
+     "The broker's log has the cause. Check oauth.jwksUrl, oauth.jwksCA and network policies."},
     {reason::kNodesStopped, "Cluster",
      "The annotation moldau.dev/stop-nodes lists nodes, which stay stopped.",
      "Remove them from the annotation to start them."},

@@ -85,6 +85,7 @@ inline constexpr std::string_view kReadOnly = "ReadOnly";
 inline constexpr std::string_view kRestoring = "Restoring";
 inline constexpr std::string_view kRestoreIgnored = "RestoreIgnored";
 inline constexpr std::string_view kNodesStopped = "NodesStopped";
+inline constexpr std::string_view kNoTokenKeys = "NoTokenKeys";
 inline constexpr std::string_view kRackUnknown = "RackUnknown";
 inline constexpr std::string_view kScaleDownBlocked = "ScaleDownBlocked";
 inline constexpr std::string_view kVolumeLost = "VolumeLost";

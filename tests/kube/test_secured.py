@@ -142,6 +142,11 @@ def oauth(world, namespace):
     answers = "written", "written", "TOPIC_AUTHORIZATION_FAILED", "_AUTHENTICATION"
     for line, wanted in zip(output.splitlines(), answers, strict=True):
         expect(line, wanted)
+    for path, reason in ("https://provider.{}.svc:8444/keys", "NoTokenKeys"), (provider["jwksUrl"], "AsWanted"):
+        provider["jwksUrl"] = path.format(namespace)
+        patch(world, namespace, {"listeners": listeners})
+        wait(world, namespace, f"Degraded has the reason {reason}",
+             lambda reason=reason: cluster_condition(world, namespace, "Degraded")[1] == reason, 180)
 
 
 def new_key(world, namespace):

@@ -56,4 +56,14 @@ std::expected<void, std::string> Keyring::load(const config::ListenerSecurity& l
   return key_sets_.back().start();
 }
 
+std::string Keyring::report() const {
+  std::string out = certificates_.report();
+  for (const auto& [listener, source] : token_keys) {
+    if (source->fetches() == 0) continue;
+    const auto keys = source->keys();
+    if (!keys || keys->empty()) out += "no_token_keys " + listener + "\n";
+  }
+  return out;
+}
+
 }  // namespace broker::shell

@@ -19,6 +19,9 @@ class Keyring {
   std::expected<void, std::string> load(const config::BrokerConfig& config, host::Metrics& metrics);
 
   const host::TlsWatch& certificates() const { return certificates_; }
+  // Returns lines for the page /security. They name each listener that refuses all tokens because
+  // it has not got a key. Any thread may call it after load().
+  std::string report() const;
 
   std::vector<host::TlsOffer> offers;  // There is one for each listener.
   std::map<std::string, KeySource*> token_keys;

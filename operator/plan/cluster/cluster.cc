@@ -70,6 +70,7 @@ void decide(Draft& draft) {
   check_change(draft);
   advance_security(draft);
   reconcile_certificates(draft);
+  report_token_keys(draft);
   fall_back(draft);
   keep_up(draft);
   change_online(draft);
@@ -151,7 +152,7 @@ Plan plan_cluster(const ClusterHave& have, const OperatorSettings& settings, bas
   plan.baseline = baseline_of(have.objects);
   plan.look_again = (is_at_rest(draft) || paused) && !draft.looks_soon ? rest_of(draft) : kSoon;
   plan.goes_on = true;
-  plan.wants_reports = draft.wants_reports;
+  plan.wants_reports = draft.wants_reports || accepts_tokens(draft.spec);
   return plan;
 }
 

@@ -142,6 +142,7 @@ void reconcile_bucket(Draft& draft);    // what spec.tieredStorage needs, and wh
 void check_change(Draft& draft);        // which Pods run the spec, and whether Kubernetes admits it
 void advance_security(Draft& draft);    // the saved state, and the next security phase
 void reconcile_certificates(Draft& draft);  // the CA, and the Secrets that follow from it
+void report_token_keys(Draft& draft);       // listeners that cannot check tokens
 void fall_back(Draft& draft);               // who goes by the last spec that worked
 void keep_up(Draft& draft);        // Services, volumes, configurations, Pods that must exist
 void change_online(Draft& draft);  // configs that need no restart
@@ -152,6 +153,9 @@ void finalize(Draft& draft);       // a new feature version, once all have run i
 void reconcile_disruption_budgets(Draft& draft);  // who may be evicted; before all other actions
 void reconcile_gateway(Draft& draft);             // after all that concerns the nodes
 void skip_foreign_objects(Draft& draft);  // drops the actions that need a name which is taken
+
+// Whether a listener checks tokens. The brokers' reports then matter at rest too.
+bool accepts_tokens(const ClusterSpec& spec);
 // Of the budgets' actions, only those that a paused Cluster gets too.
 std::vector<Action> paused_budget_actions(const Draft& draft);
 // The status that follows from all that, and events about what became worse.

@@ -165,6 +165,20 @@ TEST(Repairs, MissingSecretOfAListenerIsNamed) {
   EXPECT_EQ(world.restarted.size(), 3U);
 }
 
+// Goal: a listener that refuses all tokens is named until its brokers have the keys.
+TEST(Repairs, MissingTokenKeysAreNamed) {
+  World world = installed(Json::parse(R"({"security": {}, "listeners": [
+      {"name": "client", "port": 9092},
+      {"name": "pods", "port": 9093, "authentication": "serviceAccount"}]})"));
+  auto& report = world.reports[text_at(*world.pod("demo-broker-2"), {"metadata", "uid"})];
+  report.listeners_without_keys = {"pods"};
+  run(world);
+  EXPECT_THAT(degraded(world), HasSubstr("listener pods refuses all tokens on demo-broker-2"));
+  report.listeners_without_keys.clear();
+  run(world);
+  EXPECT_THAT(degraded(world), testing::Not(HasSubstr("tokens")));
+}
+
 // Goal: a Node without the rack's label is named.
 TEST(Repairs, MissingRackIsNamed) {
   World world = installed();
