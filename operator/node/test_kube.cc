@@ -7,8 +7,6 @@
 namespace kube {
 namespace {
 
-constexpr base::Duration kPulse = std::chrono::milliseconds(8);
-
 std::unexpected<ApiError> refused(int status, std::string reason, std::string message) {
   return std::unexpected(ApiError{status, std::move(reason), std::move(message)});
 }
@@ -299,103 +297,18 @@ std::vector<const Json*> TestServer::view(const Kind& kind) const {
   return out;
 }
 
-std::optional<std::vector<TestServer::Happened>> TestServer::since(const Kind& kind,
+std::optional<std::vector<TestServer::Happened>> TestServer::since(const WatchRequest& watch,
                                                                    std::uint64_t since) const {
   if (since < oldest_) return std::nullopt;
   const auto from = std::ranges::upper_bound(history_, since, {}, &Happened::version);
   std::vector<Happened> out;
-  std::copy_if(from, history_.end(), std::back_inserter(out),
-               [&](const Happened& each) { return each.kind->plural == kind.plural; });
-  return out;
-}
-
-// ---- one operator's way there
-
-class TestApi::Follower {
- public:
-  Follower(WatchRequest asked, WatchHandler told, std::uint64_t from)
-      : request(std::move(asked)), handler(std::move(told)), version(from) {}
-  const WatchRequest request;
-  const WatchHandler handler;
-  std::uint64_t version;
-  bool ended = false;
-};
-
-namespace {
-class Held final : public Watch {
- public:
-  explicit Held(std::shared_ptr<TestApi::Follower> follower) : follower_(std::move(follower)) {}
-
- private:
-  const std::shared_ptr<TestApi::Follower> follower_;
-};
-}  // namespace
-
-TestApi::TestApi(sim::World& world, sim::SimExecutor& executor, TestServer& server)
-    : world_(world), executor_(executor), server_(server) {
-  pulse_.on_fire([this] { deliver(); });
-  executor_.timers().set(pulse_, executor_.now() + kPulse);
-}
-
-void TestApi::call(ApiCall call, Reply reply) {
-  if (before_call) before_call();
-  if (is_write(call.verb) && !dead_ && dies_before_write) dead_ = dies_before_write();
-  ApiResult<Json> result = refused(0, "", "cannot connect");
-  if (!away_ && !dead_) result = server_.serve(call);
-  world_.after(latency, [this, reply = std::move(reply), result = std::move(result)]() mutable {
-    executor_.post([reply = std::move(reply), result = std::move(result)]() mutable {
-      reply(std::move(result));
-    });
+  std::copy_if(from, history_.end(), std::back_inserter(out), [&](const Happened& each) {
+    return each.kind->plural == watch.kind->plural &&
+           (watch.ns.empty() || meta_namespace(each.object) == watch.ns) &&
+           (watch.kind->only_name.empty() || meta_name(each.object) == watch.kind->only_name) &&
+           selected(each.object, watch.label_selector);
   });
-}
-
-std::unique_ptr<Watch> TestApi::watch(WatchRequest request, WatchHandler handler) {
-  ++watches_opened;
-  const std::uint64_t from = std::stoull(request.resource_version);
-  auto follower = std::make_shared<Follower>(std::move(request), std::move(handler), from);
-  followers_.push_back(follower);
-  return std::make_unique<Held>(std::move(follower));
-}
-
-void TestApi::deliver() {
-  executor_.timers().set(pulse_, executor_.now() + kPulse);
-  for (const auto& weak : std::vector(followers_)) {
-    const auto follower = weak.lock();
-    if (!follower || follower->ended || holds_events) continue;
-    const auto end = [&](std::optional<ApiError> error) {
-      follower->ended = true;
-      follower->handler.on_end(std::move(error));
-    };
-    if (away_ || dead_) {
-      end(ApiError{0, "", "cannot connect"});
-      continue;
-    }
-    const auto news = server_.since(*follower->request.kind, follower->version);
-    if (!news) {
-      end(ApiError{410, "Expired", "too old resource version"});
-      continue;
-    }
-    follower->version = server_.version();
-    for (const auto& each : *news) {
-      const std::string& ns = follower->request.ns;
-      if (!ns.empty() && meta_namespace(each.object) != ns) continue;
-      if (!selected(each.object, follower->request.label_selector)) continue;
-      const std::string_view only = follower->request.kind->only_name;
-      if (!only.empty() && meta_name(each.object) != only) continue;
-      follower->handler.on_event({each.type, each.object});
-    }
-  }
-  std::erase_if(followers_, [](const auto& each) { return each.expired(); });
-}
-
-void TestApi::cut(bool away) { away_ = away; }
-
-void TestApi::end_watches(std::optional<ApiError> error) {
-  for (const auto& weak : std::vector(followers_)) {
-    const auto follower = weak.lock();
-    if (!follower || std::exchange(follower->ended, true)) continue;
-    follower->handler.on_end(error);
-  }
+  return out;
 }
 
 }  // namespace kube

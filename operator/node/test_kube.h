@@ -57,8 +57,8 @@ class TestServer {
     WatchEvent::Type type;
     Json object;
   };
-  // What happened to that kind after `since`; nothing when that is compacted.
-  std::optional<std::vector<Happened>> since(const Kind& kind, std::uint64_t since) const;
+  // Returns the watch's events after `since`, or nothing if they are compacted.
+  std::optional<std::vector<Happened>> since(const WatchRequest& watch, std::uint64_t since) const;
 
  private:
   using Name = std::pair<std::string, std::string>;
