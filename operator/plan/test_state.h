@@ -69,6 +69,7 @@ struct State {
   bool under_replicated = false;
   std::vector<FindingSeen> findings;  // more of them
   bool stuck_drains = false;
+  bool fails_listing = false;  // The controller does not answer a request for all topics.
   bool refuses_restarts = false;
   bool shares_nothing = false;  // no two brokers have a partition in common
   OperatorSettings settings;

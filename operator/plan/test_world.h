@@ -67,7 +67,7 @@ class World : public State {
     for (const std::int32_t id : asked.drains) {
       have.control->drains[id] = {brokers[id].replicas, 0, 0, {}, copying};
     }
-    if (asked.all_topics) have.control->replicas = replicas;
+    if (asked.all_topics && !fails_listing) have.control->replicas = replicas;
     if (asked.even_out) have.control->even_out_moves = moves();
     return have;
   }

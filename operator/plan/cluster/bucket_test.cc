@@ -122,6 +122,11 @@ TEST_F(PlanBucket, StaysWhileTopicsAreTiered) {
   EXPECT_EQ(world.condition("Degraded"), "True BucketChanged");
   EXPECT_THAT(world.restarted, IsEmpty());
   EXPECT_THAT(world.pod("demo-broker-1")->dump(), HasSubstr("moldau.s3.bucket"));
+  world.fails_listing = true;
+  test::run(world);
+  EXPECT_THAT(world.condition("Degraded"), testing::StartsWith("False"));
+  EXPECT_THAT(world.restarted, IsEmpty());
+  world.fails_listing = false;
   world.bucket.has_no_tiered_topics = true;
   test::run(world);
   EXPECT_EQ(world.restarted.size(), 3U);
