@@ -92,8 +92,11 @@ std::chrono::milliseconds rest_of(const Draft& draft) {
       std::chrono::milliseconds(std::min(security.certificate_ms, security.ca_lifetime_ms) / 20));
 }
 
-bool is_at_rest(const Draft& draft) {
-  return draft.progress.empty() && draft.blocked.empty() && draft.degraded.empty();
+std::chrono::milliseconds interval_of(const Draft& draft, bool paused) {
+  if (draft.looks_soon || !draft.progress.empty()) return kSoon;
+  if (paused || (draft.blocked.empty() && draft.degraded.empty())) return rest_of(draft);
+  // A declined change can wait for days, and each check of it lists all partitions.
+  return draft.questions.all_topics ? std::min(kBetweenReports, rest_of(draft)) : kSoon;
 }
 
 }  // namespace
@@ -150,7 +153,7 @@ Plan plan_cluster(const ClusterHave& have, const OperatorSettings& settings, bas
   std::ranges::move(draft.actions, std::back_inserter(plan.actions));
   add_pull_secrets(settings.pull_secrets, plan);
   plan.baseline = baseline_of(have.objects);
-  plan.look_again = (is_at_rest(draft) || paused) && !draft.looks_soon ? rest_of(draft) : kSoon;
+  plan.look_again = interval_of(draft, paused);
   plan.goes_on = true;
   plan.wants_reports = draft.wants_reports || accepts_tokens(draft.spec);
   return plan;

@@ -108,6 +108,8 @@ TEST(Repairs, ImpossibleScaleDownIsDeclined) {
   EXPECT_FALSE(world.brokers[3].draining);
   EXPECT_EQ(world.condition("Stalled"), "True ScaleDownBlocked");
   EXPECT_THAT(degraded(world), HasSubstr("orders has 3 replicas"));
+  EXPECT_EQ(plan_cluster(world.observe(), world.settings, world.now).look_again,
+            std::chrono::seconds(5));
   world.replicas.replication_factor_max = 2;
   world.stuck_drains = false;
   run(world);
