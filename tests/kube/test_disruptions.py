@@ -19,6 +19,7 @@ ROUNDS = 10
 LATE_ROUNDS = int(os.environ.get("MOLDAU_LATE_ROUNDS", "2"))
 LATE_SECONDS, LATE_PORT = 60, 9095
 PAUSE_SECONDS_MAX = 2
+EARLY_EVICTIONS = 20
 
 
 def drain_all(world, machines):
@@ -109,14 +110,34 @@ def late_ports(world, namespace):
     return told
 
 
-def may_evict(world, namespace, pod):
+def evict(world, namespace, pod, query=""):
     eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}}
     try:
-        world.api.request("POST", world.api.path("Pod", namespace, pod) + "/eviction?dryRun=All", eviction)
+        world.api.request("POST", world.api.path("Pod", namespace, pod) + "/eviction" + query, eviction)
     except ApiError as error:
         check(error.status == 429, str(error))
         return False
     return True
+
+
+def may_evict(world, namespace, pod):
+    return evict(world, namespace, pod, "?dryRun=All")
+
+
+def evicted_early(world, namespace):
+    """A broker that is evicted while it starts ends at once, and does not go on to lead partitions."""
+    create_cluster(world, namespace, controllers=1, config={"min.insync.replicas": "2"})
+    world.topic(namespace, "demo", "busy", PARTITIONS)
+    load, dice, name = Load(world, namespace, "demo", "busy", PARTITIONS), random.Random(default_seed()), "demo-broker-1"
+    for _ in range(EARLY_EVICTIONS):
+        uid = wait(world, namespace, "the Pod exists", lambda: uids(world, namespace).get(name))
+        time.sleep(dice.uniform(0, 1.5))
+        wait(world, namespace, "the Pod is evicted", lambda: evict(world, namespace, name))
+        # A broker that misses its SIGTERM is killed after 60 s.
+        wait(world, namespace, "the Pod is gone", lambda uid=uid: uids(world, namespace).get(name) != uid, 30)
+    world.await_settled(namespace, "demo")
+    check(world.api.get("Pod", name, namespace)["spec"]["shareProcessNamespace"], "the broker is process 1")
+    return load.end()
 
 
 @contextlib.contextmanager
@@ -184,4 +205,5 @@ for _ in range(600):
 sys.exit(producer.flush(120))
 """
 
-DISRUPTIONS = (("rolls-and-drains", rolls_and_drains), ("late-ports", late_ports), ("full-volumes", full_volumes))
+DISRUPTIONS = (("rolls-and-drains", rolls_and_drains), ("late-ports", late_ports), ("full-volumes", full_volumes),
+               ("evicted-early", evicted_early))

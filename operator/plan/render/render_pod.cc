@@ -189,6 +189,9 @@ Json render_pod(const Names& names, const ClusterSpec& spec, const Node& node,
   out["metadata"]["annotations"] = std::move(annotations);
   const bool broker = node.role == Role::kBroker;
   Json inside = pod_spec(names.selector(node.role), more, plan.assigned_ids);
+  // Linux drops a SIGTERM for process 1 until it has a handler. A broker that is evicted while it
+  // starts would go on to lead partitions, although its Service no longer selects it.
+  inside["shareProcessNamespace"] = true;
   inside["hostname"] = node.pod_name;
   inside["subdomain"] = broker ? names.brokers() : names.controllers();
   inside["containers"] = Json::array({container(spec, node, plan)});
