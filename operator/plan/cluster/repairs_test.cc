@@ -251,6 +251,7 @@ TEST(Repairs, EphemeralNodesKeepWhatOnlyTheyHave) {
 // Goal: a crash keeps the emptyDir, so neither the operator nor a drain takes the Pod for that.
 TEST(Repairs, CrashingEphemeralBrokerKeepsItsOnlyCopy) {
   World world = installed({{"brokers", {{"storage", {{"ephemeral", true}}}}}});
+  EXPECT_THAT(world.at("PodDisruptionBudget/demo-brokers")->dump(), HasSubstr("IfHealthyBudget"));
   world.replicas.needed_by = {{1, "alone-0"}};
   world.cluster["spec"]["image"] = "next";
   (*world.pod("demo-broker-1"))["status"] = Json::parse(R"({"containerStatuses": [{"lastState":

@@ -129,7 +129,8 @@ Json budget_of(Draft& draft, Role role, int evictions) {
   });
   Json out = render_budget(draft.names, role, static_cast<int>(pods) - evictions);
   for (const DraftNode* each : draft.live(role)) {
-    if (is_needed_although_unready(draft, *each))
+    // A crash makes a Pod unready before the operator can judge whether its emptyDir is needed.
+    if (draft.is_ephemeral(*each) || is_needed_although_unready(draft, *each))
       out["spec"]["unhealthyPodEvictionPolicy"] = "IfHealthyBudget";
   }
   return out;
