@@ -46,6 +46,34 @@ std::optional<NodePool> former_pool(const ClusterHave& have, const SavedState& s
   return found == working->pools.end() ? std::nullopt : std::optional(*found);
 }
 
+// An ephemeral node has nothing to keep between two Pods, so that is when it gets its PVC.
+void give_pvcs(Draft& draft, Role role) {
+  for (DraftNode* each : draft.live(role)) {
+    if (each->pod == nullptr && draft.is_ephemeral(*each) && !draft.pools[each->pool].is_ephemeral)
+      each->volume = nullptr;
+  }
+}
+
+// Brokers wait for the first controller with a PVC. Ephemeral controllers start a new cluster when
+// they are lost, and that would refuse the brokers' PVCs.
+void leave_ephemeral_storage(Draft& draft) {
+  give_pvcs(draft, Role::kController);
+  const auto are_ephemeral = [&](const std::string& pool) {
+    return std::ranges::all_of(draft.nodes, [&](const DraftNode& each) {
+      return each.pool != pool || !each.lives() || draft.is_ephemeral(each);
+    });
+  };
+  const std::string& controllers = draft.spec.controllers.name;
+  if (draft.count(Role::kController) > 0 && are_ephemeral(controllers)) {
+    for (auto& [name, pool] : draft.pools) {
+      if (name == controllers || !are_ephemeral(name)) continue;
+      pool.is_ephemeral = true;
+      pool.additional_volumes.clear();
+    }
+  }
+  give_pvcs(draft, Role::kBroker);
+}
+
 }  // namespace
 
 ClusterSpec without_secured_listeners(ClusterSpec spec, const SavedState& saved) {
@@ -93,11 +121,7 @@ Draft::Draft(const ClusterHave& seen, const OperatorSettings& given, ClusterSpec
     left.storage_class.reset();
     pools[pool] = std::move(left);
   }
-  // An ephemeral node has nothing to keep between two Pods, so that is when it gets its PVC.
-  for (DraftNode& each : nodes) {
-    if (each.lives() && each.pod == nullptr && is_ephemeral(each) && !pools[each.pool].is_ephemeral)
-      each.volume = nullptr;
-  }
+  leave_ephemeral_storage(*this);
 }
 
 const BrokerSeen* Draft::broker_seen(std::int32_t id) const {

@@ -278,6 +278,23 @@ TEST(Repairs, EphemeralBrokersStartEmptyAfterTheirPodsAreDeleted) {
   EXPECT_EQ(world.condition("Stable"), "True AsWanted");
 }
 
+// Goal: no broker has a PVC whose metadata is only on ephemeral storage.
+TEST(Repairs, BrokersGetPvcsAfterAController) {
+  World world = installed(Json::parse(R"({"brokers": {"storage": {"ephemeral": true}},
+      "controllers": {"replicas": 1, "storage": {"ephemeral": true}}})"));
+  world.cluster["spec"] = {{"controllers", {{"replicas", 1}}}};
+  run(world);
+  EXPECT_EQ(world.condition("UpgradeBlocked"), "True MayNotRestart");
+  world.objects.erase("Pod/demo-broker-1");
+  run(world);
+  EXPECT_TRUE(has_empty_dir(*world.pod("demo-broker-1")));
+  world.cluster["spec"] = Json::object();
+  run(world);
+  EXPECT_EQ(world.condition("Stable"), "True AsWanted");
+  for (const std::string& name : world.pods())
+    EXPECT_FALSE(has_empty_dir(*world.pod(name))) << name;
+}
+
 // Goal: switching to ephemeral storage discards nothing.
 TEST(Repairs, ExistingNodesKeepTheirPvcs) {
   World world = installed();
