@@ -68,14 +68,18 @@ void check_new_volumes(Draft& draft) {
 
 // A broker does not start without the Secrets of its listeners.
 void check_listener_secrets(Draft& draft) {
-  for (const std::string& name : listener_secrets(draft.spec)) {
+  for (const auto& [name, keys] : listener_secrets(draft.spec)) {
     const auto seen = draft.have.secrets.find(name);
     if (seen == draft.have.secrets.end() || !seen->second.object.is_null() ||
         !seen->second.refusal.empty() || !draft.is_established())
       continue;
     for (DraftNode* each : draft.live(Role::kBroker)) each->is_rejected = true;
-    const Note note{reason::kSecretRefused, "No broker is restarted, because the Secret " + name +
-                                                ", which spec.listeners names, does not exist."};
+    std::string needed;
+    for (const std::string& key : keys) needed += (needed.empty() ? "" : " and ") + key;
+    const Note note{reason::kSecretRefused,
+                    "No broker is restarted, because the Secret " + name +
+                        ", which spec.listeners names, does not exist. Create it with " + needed +
+                        "."};
     draft.degraded.push_back(note);
     draft.blocked.push_back(note);
   }
@@ -153,12 +157,13 @@ void check_change(Draft& draft) {
   draft.progress.resize(reported);  // A later step reports the addresses that are awaited.
 }
 
-std::set<std::string> listener_secrets(const ClusterSpec& spec) {
-  std::set<std::string> out;
+std::map<std::string, std::set<std::string>> listener_secrets(const ClusterSpec& spec) {
+  std::map<std::string, std::set<std::string>> out;
   for (const ListenerSpec& each : spec.listeners) {
-    out.insert({text_at(each.fields, {"certificate", "secretName"}),
-                text_at(each.fields, {"clientAuthority", "secretName"}),
-                text_at(each.fields, {"oauth", "jwksCA", "secretName"})});
+    out[text_at(each.fields, {"certificate", "secretName"})].insert({"tls.crt", "tls.key"});
+    out[text_at(each.fields, {"clientAuthority", "secretName"})].insert("ca.crt");
+    out[text_at(each.fields, {"oauth", "jwksCA", "secretName"})].insert(
+        text_at(each.fields, {"oauth", "jwksCA", "key"}, "ca.crt"));
   }
   out.erase("");
   return out;

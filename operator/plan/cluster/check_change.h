@@ -3,6 +3,7 @@
 // or if the Pod that tries it first fails. This code is pure.
 #pragma once
 
+#include <map>
 #include <optional>
 
 #include "operator/plan/cluster/draft.h"
@@ -21,7 +22,7 @@ std::optional<Json> replacement_of(Draft& draft, const DraftNode& node);
 // Returns `spec` without the listeners for which that broker has no address.
 ClusterSpec with_addressed_listeners(const Draft& draft, const Node& node, ClusterSpec spec);
 
-// Returns the names of the Secrets that people provide for the listeners.
-std::set<std::string> listener_secrets(const ClusterSpec& spec);
+// Returns the keys that the listeners read from each Secret that people provide.
+std::map<std::string, std::set<std::string>> listener_secrets(const ClusterSpec& spec);
 
 }  // namespace kube

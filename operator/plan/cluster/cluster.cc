@@ -203,13 +203,8 @@ ClusterLookups cluster_lookups(const ClusterHave& have) {
     for (const Node& each : nodes_of(names, have.objects))
       out.secrets.push_back(Names::tls(each.pod_name));
   }
-  // The operator may not read these Secrets, but it learns whether they exist. That matters only
-  // before a restart.
-  const Json& stable = condition_of(have.resource, condition::kStable);
-  if (text_at(stable, {"status"}) != "True" ||
-      number_at(stable, {"observedGeneration"}) !=
-          number_at(have.resource, {"metadata", "generation"}))
-    std::ranges::copy(listener_secrets(*spec), std::back_inserter(out.secrets));
+  // The operator may not read these Secrets, but it learns whether they exist.
+  for (const auto& each : listener_secrets(*spec)) out.secrets.push_back(each.first);
   add_gateway_lookups(have, *spec, out);
   return out;
 }

@@ -165,6 +165,13 @@ TEST(Repairs, MissingSecretOfAListenerIsNamed) {
   world.secrets["own"].refusal = "Moldau does not manage this Secret.";
   run(world);
   EXPECT_EQ(world.restarted.size(), 3U);
+  world.cluster["spec"]["disruptionBudgets"] = false;
+  run(world);
+  world.secrets.erase("own");
+  (*world.pod("demo-broker-1"))["metadata"]["annotations"]["moldau.dev/restart"] = "true";
+  run(world);
+  EXPECT_THAT(degraded(world), HasSubstr("Create it with tls.crt and tls.key."));
+  EXPECT_EQ(world.restarted.size(), 3U);
 }
 
 // Goal: a listener that refuses all tokens is named until its brokers have the keys.
