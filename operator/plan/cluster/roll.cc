@@ -311,7 +311,9 @@ Away due_of(Draft& draft, const Away& outdated) {
   if (requested == outdated) return outdated;
   if (draft.spec.paused) {
     draft.blocked.push_back(
-        {reason::kPaused, "Restarts are paused, because spec.updatePolicy.paused is true."});
+        {reason::kPaused, draft.problems.empty()
+                              ? "Restarts are paused, because spec.updatePolicy.paused is true."
+                              : "Restarts are paused until the spec is valid."});
   } else if (!is_open(draft.spec.window, draft.now)) {
     draft.blocked.push_back(
         {reason::kOutsideWindow, "Restarts are waiting for the maintenance window."});
