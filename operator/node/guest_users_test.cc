@@ -25,11 +25,11 @@ class GuestUsers : public Users {
     server.create(kConfigMaps, {{"metadata", {{"name", "kube-root-ca.crt"}, {"namespace", ns}}}});
   }
   void create_topic(const char* name) { nodes.cluster("n", "demo").topics[name] = {{1, 1}, {{1}}}; }
-  bool may_read(const std::string& user, const char* topic) const {
+  bool may_read(const std::string& user, const char* name,
+                auth::Resource resource = auth::Resource::kTopic) const {
     const std::vector<auth::Acl> all(access.acls.begin(), access.acls.end());
-    const auth::Acl* rule = auth::explain(all, {"User:" + user, "", auth::Resource::kTopic, topic,
-                                                auth::Operation::kRead})
-                                .rule;
+    const auth::Acl* rule =
+        auth::explain(all, {"User:" + user, "", resource, name, auth::Operation::kRead}).rule;
     return rule != nullptr && rule->permission == auth::Permission::kAllow;
   }
   bool until_reason(const std::string& ns, const std::string& name, const char* reason) {
@@ -106,7 +106,7 @@ TEST_F(GuestUsers, YieldAPrefixWhileItsNamespaceOrTopicsExist) {
   apply_guest("pay", "app");
   start_all();
   const auto before = access.acls;
-  for (const char* ns : {"pay-a", "pay-b", "web"}) create_namespace(ns);
+  for (const char* ns : {"pay-a", "pay-b"}) create_namespace(ns);
   ASSERT_TRUE(until([&] { return !may_read("pay_app", "pay-b-1"); }, seconds(1)));
   EXPECT_FALSE(may_read("pay_app", "pay-a-1"));
   create_topic("pay-a-1");
@@ -127,6 +127,8 @@ TEST_F(GuestUsers, LoseWhatAnEarlierReleaseGranted) {
   start_all();
   uninstall();
   create_topic("pay-prod-cards");
+  create_topic("pay-eu-orders");
+  for (const char* ns : {"pay", "pay-prod", "pay-eu"}) create_namespace(ns);
   std::erase_if(access.acls, [](const auth::Acl& each) {
     return each.permission == auth::Permission::kDeny && !UserMarker::read(each);
   });
@@ -135,7 +137,7 @@ TEST_F(GuestUsers, LoseWhatAnEarlierReleaseGranted) {
   EXPECT_TRUE(until(
       [&] {
         EXPECT_TRUE(may_read("pay-prod_app", "pay-prod-cards") &&
-                    may_read("pay_app", "pay-orders"));
+                    may_read("pay_app", "pay-eu-orders"));
         return !may_read("pay_app", "pay-prod-cards");
       },
       seconds(5)));
@@ -159,6 +161,62 @@ TEST_F(GuestUsers, CannotTakeNamesThatAreInUse) {
   ASSERT_TRUE(until([&] { return all_ready(); }, seconds(5)));
   EXPECT_TRUE(may_read("pay-eu_app", "pay-eu-orders"));
   EXPECT_FALSE(may_read("pay_app", "pay-eu-orders"));
+}
+
+// Goal: a tenant keeps its topics also while it has no valid User.
+TEST_F(GuestUsers, KeepTheirTopicsWithoutAUser) {
+  apply_guest("pay", "app");
+  start_all();
+  create_topic("pay-eu-orders");
+  uninstall();
+  server.remove(kUsers, "pay", "app");
+  create_namespace("pay-eu");
+  apply_guest("pay-eu", "app");
+  install();
+  ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
+  apply_guest("pay", "app");
+  ASSERT_TRUE(until_reason("pay", "app", "Ready"));
+  EXPECT_TRUE(may_read("pay_app", "pay-eu-orders"));
+  EXPECT_FALSE(may_read("pay-eu_app", "pay-eu-orders"));
+}
+
+// Goal: topics stay private when their namespace goes before the covering tenant comes.
+TEST_F(GuestUsers, CannotReadANamespaceThatWasDeleted) {
+  start_all();
+  create_namespace("hr-prod");
+  world.run_for(seconds(1));
+  create_topic("hr-prod-salaries");
+  server.remove(kConfigMaps, "hr-prod", "kube-root-ca.crt");
+  apply_guest("hr", "app");
+  ASSERT_TRUE(until_reason("hr", "app", "Ready"));
+  EXPECT_FALSE(may_read("hr_app", "hr-prod-salaries"));
+}
+
+// Goal: a namespace owns a Topic that was applied with it, although the operator sees it later.
+TEST_F(GuestUsers, CannotReadATopicThatCameWithItsNamespace) {
+  apply_guest("pay", "app");
+  start_all();
+  apply_topic("pay-eu-cards", Json::object());
+  server.change(kTopics, "n", "pay-eu-cards", [&](Json& topic) {
+    topic["metadata"]["creationTimestamp"] = timestamp(sim::SimClock(world).wall_ms());
+  });
+  world.run_for(seconds(1));
+  create_namespace("pay-eu");
+  ASSERT_TRUE(until([&] { return is(kTopics, "pay-eu-cards", "Ready"); }, seconds(5)));
+  EXPECT_FALSE(may_read("pay_app", "pay-eu-cards"));
+}
+
+// Goal: a namespace that does not use the Cluster takes no consumer group from a tenant.
+TEST_F(GuestUsers, YieldGroupsOnlyToATenant) {
+  create_namespace("shop-orders");
+  apply_guest("shop", "app", {{"acls", {{"consume", {"shop-*"}}, {"groups", {"shop-*"}}}}});
+  start_all();
+  const auto may_join = [&] {
+    return may_read("shop_app", "shop-orders-worker", auth::Resource::kGroup);
+  };
+  EXPECT_TRUE(may_join());
+  apply_guest("shop-orders", "app");
+  EXPECT_TRUE(until([&] { return !may_join(); }, seconds(2)));
 }
 
 // Goal: a namespace that has only Topics is a tenant too.

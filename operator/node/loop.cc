@@ -107,7 +107,7 @@ void Operator::enqueue_written(const Plan& plan) {
 
 void Operator::changed(const Kind& kind, const Json& object, bool gone) {
   const std::string ns = meta_namespace(object);
-  if (&kind == &kNamespaceCas) return namespace_changed(ns);
+  if (&kind == &kNamespaceCas) return namespace_changed();
   if (const ResourceKind* own = resource_kind(kind)) {
     if (!own->is_dependent()) return cluster_changed(object, gone);
     enqueue(own->sort, ns, meta_name(object));
@@ -118,11 +118,7 @@ void Operator::changed(const Kind& kind, const Json& object, bool gone) {
     if (!gone || own->dependent.sweep == nullptr) return;
     // Its finalizer may have been removed by hand.
     const auto [home, owner] = own->dependent.cluster_of(object);
-    if (const auto at = followed_.find(cluster_index(home, owner)); at != followed_.end()) {
-      at->second.sweep_at = {};
-      enqueue(Sort::kCluster, home, owner);
-    }
-    return;
+    return sweep_soon(home, owner);
   }
   if (const std::string connect = connect_of(object); !connect.empty() && &kind != &kPods) {
     if (&kind == &kWorkerPods) workers_changed(ns, connect);
@@ -291,6 +287,13 @@ io::Task<void> Operator::maintain_dependents(JsonPtr cluster, bool is_reachable)
   co_await sweep(cluster);
 }
 
+void Operator::sweep_soon(const std::string& ns, const std::string& cluster) {
+  const auto at = followed_.find(cluster_index(ns, cluster));
+  if (at == followed_.end()) return;
+  at->second.sweep_at = {};
+  enqueue(Sort::kCluster, ns, cluster);
+}
+
 io::Task<void> Operator::sweep(JsonPtr cluster) {
   const std::string ns = meta_namespace(*cluster);
   const std::string name = meta_name(*cluster);
@@ -299,6 +302,8 @@ io::Task<void> Operator::sweep(JsonPtr cluster) {
     const SweepResult swept = co_await kind.dependent.sweep(&sources_, &actor_, cluster);
     // A resource that was created meanwhile puts back what it has lost.
     if (swept.removed > 0) enqueue_dependents(ns, name);
+    if (swept.has_changed_grants)
+      enqueue_all(kind.sort, caches_.of(kind.sort).of(cluster_index(ns, name)));
     const auto at = followed_.find(cluster_index(ns, name));
     if (swept.is_complete || at == followed_.end()) continue;
     const base::Instant again =

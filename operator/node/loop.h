@@ -89,7 +89,7 @@ class Operator {
   }
   void follow_routes(const Json& cluster);
   void follow_namespaces(const Json& cluster);
-  void namespace_changed(const std::string& ns);
+  void namespace_changed();
   void follow_accounts(const Json& cluster);
   void follow_gateway(const Json& cluster);
   Listing listing_of(const Kind& kind, const std::string& ns) const;
@@ -111,6 +111,7 @@ class Operator {
   io::Task<void> reconcile_cluster(Key key, JsonPtr resource);
   io::Task<void> maintain_dependents(JsonPtr cluster, bool is_reachable);
   io::Task<void> poll_for_connectors(JsonPtr connect);
+  void sweep_soon(const std::string& ns, const std::string& cluster);
   io::Task<void> sweep(JsonPtr cluster);
   io::Task<void> reconcile_dependent(Key key, JsonPtr resource);
   void take_outcome(const Key& key, const Plan& plan, const Outcome& outcome);

@@ -73,10 +73,11 @@ void Operator::follow_namespaces(const Json& cluster) {
   for (const std::string& ns : config_.namespaces) follow(kNamespaceCas, ns, "");
 }
 
-// Until the first list is complete, the Users are waiting for their plans anyway.
-void Operator::namespace_changed(const std::string& ns) {
-  if (listing_of(kNamespaceCas, ns) == Listing::kComplete)
-    enqueue_all(Sort::kUser, users_covering(caches_, ns));
+void Operator::namespace_changed() {
+  caches_.clusters.each([&](const Json& cluster) {
+    if (tenants_of(caches_, cluster).keeps_records())
+      sweep_soon(meta_namespace(cluster), meta_name(cluster));
+  });
 }
 
 void Operator::follow_accounts(const Json& cluster) {

@@ -47,6 +47,7 @@ struct Proposal {
 struct SweepResult {
   std::size_t removed = 0;
   bool is_complete = true;  // An incomplete sweep is repeated soon.
+  bool has_changed_grants = false;
 };
 
 // `failures` are those of the resource's last plan.

@@ -125,7 +125,7 @@ io::Task<Proposal> propose_topic(const Sources* sources, JsonPtr resource,
   } else if (cluster) {
     have.cluster = ClusterPresence::kUnreachable;
     have.brokers_wanted = brokers_wanted_by(*cluster);
-    tenancy = co_await observe_tenants(sources, cluster, resource);
+    tenancy = co_await observe_tenants_of_topic(sources, cluster, resource);
     add_grant_and_rivals(sources->caches, *cluster, tenancy.seen, have);
     out.control = sources->observer.control(ns, name);
     have.control_error = tenancy.error;

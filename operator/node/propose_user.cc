@@ -77,10 +77,11 @@ std::vector<JsonPtr> users_affected_by(const Caches& caches, const Json& resourc
   const auto [home, cluster] = cluster_of_user(resource);
   for (const Action& each : plan.actions) {
     const auto* change = std::get_if<AlterUser>(&each);
-    if (change == nullptr || meta_namespace(resource) == home) continue;
+    if (change == nullptr) continue;
     if (change->user == kTenantsUser)
       return caches.of(Sort::kUser).of(cluster_index(home, cluster));
-    if (change->from.quotas != change->to.quotas) return neighbours_of(caches, resource);
+    if (meta_namespace(resource) != home && change->from.quotas != change->to.quotas)
+      return neighbours_of(caches, resource);
   }
   return {};
 }

@@ -1,11 +1,12 @@
 // A sweep removes the users whose User was deleted before the operator's finalizer ran. They have a
 // marker (plan/users/user_marker.h) and no resource. A cache only ever proves that a User exists.
-// The API server must confirm that it does not, and any error keeps the user.
+// The API server must confirm that it does not, and any error keeps the user. A sweep also
+// brings the records of the tenants up to date with the namespaces that exist.
 #include <algorithm>
 #include <map>
 #include <utility>
 
-#include "operator/node/proposal.h"
+#include "operator/node/users/tenancy.h"
 #include "operator/plan/cluster/saved_state.h"
 #include "operator/plan/names.h"
 #include "operator/plan/users/user.h"
@@ -30,10 +31,12 @@ class UserSweep {
         security_(std::move(security)) {}
 
   io::Task<SweepResult> run() {
+    co_await update_tenants();
     const auto markers = co_await control_->user_markers();
     if (!markers) {
       warn("failed to list the users that the operator manages", "", markers.error());
-      co_return SweepResult{.is_complete = false};
+      out_.is_complete = false;
+      co_return out_;
     }
     std::map<std::string, std::vector<UserMarker>> by_namespace;
     for (const UserMarker& each : *markers) {
@@ -56,6 +59,17 @@ class UserSweep {
   }
 
  private:
+  io::Task<void> update_tenants() {
+    const Tenancy tenancy = co_await observe_tenants(&sources_, cluster_, nullptr);
+    out_.is_complete = tenancy.error.empty();
+    if (!tenancy.record) co_return;
+    Plan plan;
+    tenancy.add_record(false, plan);
+    const Outcome outcome = co_await actor_.carry_out(std::move(plan), cluster_, control_);
+    out_.is_complete = outcome.changes > 0;
+    out_.has_changed_grants = true;  // A request that failed may have been carried out.
+  }
+
   bool is_cached(const UserMarker& marker) const {
     const std::string index = subject_index(names_.name_space(), names_.cluster(), marker.user);
     return std::ranges::any_of(sources_.caches.of(Sort::kUser).of(index), [&](const JsonPtr& each) {

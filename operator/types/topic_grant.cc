@@ -77,13 +77,20 @@ TopicGrant TopicGrant::read(const Json& entry) {
   out.allows_deletion = flag_at(entry, {"allowDeletion"}, true);
   out.allows_kafka_admin = flag_at(entry, {"allowKafkaAdmin"}, true);
   for (const Json& each : list_at(entry, {"excluded"})) out.excluded.push_back(text_at(each, {}));
+  for (const Json& each : list_at(entry, {"reserved"})) out.reserved.push_back(text_at(each, {}));
   out.refusal = text_at(entry, {"refusal"});
   return out;
 }
 
-std::optional<std::string> TopicGrant::why_withheld(const std::string& name) const {
+std::vector<std::string> TopicGrant::withheld(bool is_topic) const {
+  std::vector<std::string> out = excluded;
+  if (is_topic) out.insert(out.end(), reserved.begin(), reserved.end());
+  return out;
+}
+
+std::optional<std::string> TopicGrant::why_withheld(const std::string& name, bool is_topic) const {
   if (!refusal.empty()) return refusal;
-  for (const std::string& each : excluded) {
+  for (const std::string& each : withheld(is_topic)) {
     if (name.starts_with(each))
       return "The names that start with \"" + each + "\" belong to another namespace.";
   }

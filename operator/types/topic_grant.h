@@ -25,15 +25,18 @@ struct TopicGrant {
   bool allows_deletion = true;
   bool allows_kafka_admin = true;
   std::vector<std::string> excluded;  // These longer prefixes belong to other namespaces.
+  std::vector<std::string> reserved;  // Under these, only the topics do.
   std::string refusal;                // If it is set, the namespace owns no name for this reason.
 
-  // `entry` is a result of grant_entry(), or of Tenants, which adds `excluded` and `refusal`.
+  // `entry` is a result of grant_entry(), or of Tenants, which adds the last three fields.
   static TopicGrant read(const Json& entry);
   // Returns why the namespace may not use a name, if its prefix is not the reason.
-  std::optional<std::string> why_withheld(const std::string& name) const;
-  bool owns(const std::string& name) const {
-    return name.starts_with(prefix) && !why_withheld(name);
+  std::optional<std::string> why_withheld(const std::string& name, bool is_topic = true) const;
+  bool owns(const std::string& name, bool is_topic = true) const {
+    return name.starts_with(prefix) && !why_withheld(name, is_topic);
   }
+  // Returns the longer prefixes of other namespaces.
+  std::vector<std::string> withheld(bool is_topic) const;
   // No grant covers an internal topic.
   bool covers(const std::string& topic) const { return owns(topic) && !topic.starts_with("__"); }
   bool allows_config(const std::string& key) const {

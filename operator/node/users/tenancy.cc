@@ -7,6 +7,7 @@
 #include "operator/plan/cluster/saved_state.h"
 #include "operator/plan/names.h"
 #include "operator/plan/readiness.h"
+#include "operator/plan/status.h"
 
 namespace kube {
 namespace {
@@ -24,76 +25,96 @@ bool has_settled_name(const Json& resource) {
   return is_established(resource) && find(resource, {"status", "username"}) == nullptr;
 }
 
-// Decides for one resource which namespaces have to be recorded or released before its plan.
+// Kubernetes gives a new namespace its ConfigMap a moment later, and clocks differ.
+constexpr base::WallMs kNamespaceDelayMs = 3'000;
+constexpr base::WallMs kSkewMs = 60'000;
+
+bool has_one_in(const std::vector<Json>& all, const std::string& ns) {
+  return std::ranges::any_of(all, [&](const Json& each) { return meta_namespace(each) == ns; });
+}
+
+// Decides how the stored tenants have to change. Each step adds to `next_`.
 class Admission {
  public:
-  Admission(const Sources& sources, Control& control, const Names& cluster, const Tenants& tenants)
-      : sources_(sources), control_(control), cluster_(cluster), tenants_(tenants) {}
+  Admission(const Sources& sources, Control& control, const Names& cluster, const Json& spec,
+            const TenantsSeen& stored)
+      : sources_(sources), control_(control), cluster_(cluster), spec_(spec), next_(stored) {
+    out_.seen = stored;
+  }
 
-  io::Task<Tenancy> decide(const Json* resource, Tenancy out) {
-    const std::string ns = meta_namespace(*resource);
-    if (tenants_.lacks_record(ns)) {
-      co_await admit_own(resource, &out);
-    } else if (!has_settled_name(*resource)) {
-      co_await admit_within(ns, &out);
-      if (out.error.empty()) co_await release_within(ns, &out);
+  // `resource` is null if no resource of a tenant is being planned.
+  io::Task<Tenancy> decide(const Json* resource) {
+    if (resource == nullptr || !has_settled_name(*resource)) co_await reserve();
+    if (resource == nullptr) co_await release();
+    if (resource != nullptr && !has_changed()) co_await record(resource);
+    if (out_.error.empty() && has_changed()) {
+      out_.error = "the records of the tenants have not been updated yet";
+      out_.record = change_of_tenants(out_.seen, next_);
     }
-    co_return out;
+    co_return out_;
   }
 
  private:
-  io::Task<void> admit_own(const Json* resource, Tenancy* out) {
-    const std::string ns = meta_namespace(*resource);
-    std::optional<std::string> why;
-    if (!is_established(*resource)) {
-      const auto topics = co_await topics_of(ns, out);
-      if (!topics) co_return;
-      why = tenants_.why_not_admitted(*resource, resources(), *topics);
-    }
-    if (why) {
-      out->seen.refused[ns] = std::move(*why);
-    } else {
-      change(ns, record_of_tenant(ns), out);
-    }
-  }
-
-  // A namespace owns its prefix even without a resource, because anybody may create its topics.
-  // Only resources that have had their rights can keep it from that, so a new User cannot.
-  io::Task<void> admit_within(std::string outer, Tenancy* out) {
+  // A namespace owns its topics even without a resource, because anybody may create them. Only
+  // resources that have had their rights can keep it from that, so a new User cannot.
+  io::Task<void> reserve() {
+    const Tenants before = tenants();
+    std::vector<std::string> unseen;
     for (const auto& [ns, name] : sources_.caches.namespace_cas.names()) {
-      if (!tenants_.covers(outer, ns) || !tenants_.lacks_record(ns)) continue;
-      const auto topics = co_await topics_of(ns, out);
-      if (!topics) co_return;
-      std::vector<Json> working = resources();
-      std::erase_if(working, [](const Json& each) { return !is_established(each); });
-      const Json newcomer = {{"metadata", {{"namespace", ns}}}};
-      if (has_one_in(working, ns) || !tenants_.why_not_admitted(newcomer, working, *topics))
-        co_return change(ns, record_of_tenant(ns), out);
+      if (before.lacks_record(ns) && !next_.reserved.contains(ns)) unseen.push_back(ns);
     }
+    std::vector<Json> working = unseen.empty() ? std::vector<Json>() : resources();
+    std::erase_if(working, [](const Json& each) { return !is_established(each); });
+    for (const Json& each : working) {
+      if (before.lacks_record(meta_namespace(each))) next_.recorded.insert(meta_namespace(each));
+    }
+    const Tenants known = tenants();
+    for (const std::string& ns : unseen) {
+      if (next_.recorded.contains(ns)) continue;
+      const auto topics = co_await topics_of(known.wildcard_prefixes(ns));
+      if (!topics) co_return;
+      const Json newcomer = {{"metadata", {{"namespace", ns}}}};
+      if (!known.why_not_admitted(newcomer, working, *topics)) next_.reserved.insert(ns);
+    }
+    next_.reserved.insert(cluster_.name_space());
   }
 
-  // Otherwise short-lived namespaces would add ACLs to the Users of `outer` without end.
-  io::Task<void> release_within(std::string outer, Tenancy* out) {
-    for (const std::string& ns : out->seen.recorded) {
-      if (!tenants_.covers(outer, ns) ||
-          sources_.listing_of(kNamespaceCas, ns) != Listing::kComplete ||
+  io::Task<void> record(const Json* resource) {
+    const std::string ns = meta_namespace(*resource);
+    const Tenants known = tenants();
+    if (!known.lacks_record(ns)) co_return;
+    if (!is_established(*resource)) {
+      const auto topics = co_await topics_of(known.wildcard_prefixes(ns));
+      if (!topics) co_return;
+      if (auto why = known.why_not_admitted(*resource, resources(), *topics)) {
+        out_.seen.refused[ns] = std::move(*why);
+        co_return;
+      }
+    }
+    next_.recorded.insert(ns);
+  }
+
+  // Otherwise short-lived namespaces would add ACLs without end.
+  io::Task<void> release() {
+    const Tenants known = tenants();
+    std::set<std::string> all = out_.seen.recorded;
+    all.insert(out_.seen.reserved.begin(), out_.seen.reserved.end());
+    all.erase(cluster_.name_space());
+    for (const std::string& ns : all) {
+      if (sources_.listing_of(kNamespaceCas, ns) != Listing::kComplete ||
           sources_.caches.namespace_cas.find(ns, std::string(kNamespaceCas.only_name)))
         continue;
-      const auto topics = co_await topics_of(ns, out);
+      const auto topics = co_await topics_of(known.wildcard_prefixes(ns));
       if (!topics) co_return;
       if (!topics->empty() || has_dependent_in(ns)) continue;
-      AlterUser release = record_of_tenant(ns);
-      std::swap(release.from, release.to);
-      co_return change(ns, std::move(release), out);
+      next_.recorded.erase(ns);
+      next_.reserved.erase(ns);
     }
   }
 
-  static void change(const std::string& ns, AlterUser record, Tenancy* out) {
-    out->error = "the record of the tenant " + ns + " has not been updated yet";
-    out->record = std::move(record);
-  }
-  static bool has_one_in(const std::vector<Json>& all, const std::string& ns) {
-    return std::ranges::any_of(all, [&](const Json& each) { return meta_namespace(each) == ns; });
+  Tenants tenants() const { return {spec_, cluster_.name_space(), next_}; }
+  bool has_changed() const {
+    return next_.recorded != out_.seen.recorded || next_.reserved != out_.seen.reserved;
   }
 
   // The cache of the namespaces can be behind that of their resources.
@@ -116,13 +137,13 @@ class Admission {
     return out;
   }
 
-  // If the controllers do not answer, this sets the error in `out` and returns nothing.
-  io::Task<std::optional<std::set<std::string>>> topics_of(std::string ns, Tenancy* out) {
+  // If the controllers do not answer, this sets the error and returns nothing.
+  io::Task<std::optional<std::set<std::string>>> topics_of(std::set<std::string> prefixes) {
     std::set<std::string> topics;
-    for (const std::string& prefix : tenants_.wildcard_prefixes(ns)) {
+    for (const std::string& prefix : prefixes) {
       const auto counts = co_await control_.partition_counts(prefix);
       if (!counts) {
-        out->error = counts.error();
+        out_.error = counts.error();
         co_return std::nullopt;
       }
       for (const auto& each : *counts) topics.insert(each.first);
@@ -133,12 +154,23 @@ class Admission {
   const Sources& sources_;
   Control& control_;
   const Names& cluster_;
-  const Tenants& tenants_;
+  const Json& spec_;
+  TenantsSeen next_;
+  Tenancy out_;
 };
+
+// Without security, every client can do everything anyway.
+bool keeps_records(const Caches& caches, const Json& cluster) {
+  const Names names(cluster);
+  const JsonPtr saved = caches.config_maps.find(names.name_space(), names.saved_state());
+  return !(saved && SavedState::read(*saved).phase == SecurityPhase::kUnsecured) &&
+         tenants_of(caches, cluster).keeps_records();
+}
 
 }  // namespace
 
 void Tenancy::add_record(bool has_failed, Plan& plan) const {
+  if (is_early) plan = {.look_again = std::chrono::seconds(1)};
   if (!record) return;
   if (!has_failed) plan = {};
   plan.actions.emplace_back(*record);
@@ -150,44 +182,41 @@ Tenants tenants_of(const Caches& caches, const Json& cluster) {
   return {spec_in_force(cluster, saved.get()).fields, names.name_space()};
 }
 
-std::vector<JsonPtr> users_covering(const Caches& caches, const std::string& name_space) {
-  std::vector<JsonPtr> out;
-  caches.clusters.each([&](const Json& cluster) {
-    const Tenants tenants = tenants_of(caches, cluster);
-    if (!tenants.keeps_records()) return;
-    const std::string index = cluster_index(meta_namespace(cluster), meta_name(cluster));
-    for (JsonPtr& each : caches.of(Sort::kUser).of(index)) {
-      if (tenants.covers(meta_namespace(*each), name_space)) out.push_back(std::move(each));
-    }
-  });
-  return out;
-}
-
 io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonPtr resource) {
   const Names names(*cluster);
   const std::string& home = names.name_space();
-  const std::string ns = meta_namespace(*resource);
-  const JsonPtr saved = sources->caches.config_maps.find(home, names.saved_state());
-  Tenancy out;
-  // Without security, every client can do everything anyway.
-  if (ns == home || (saved && SavedState::read(*saved).phase == SecurityPhase::kUnsecured))
-    co_return out;
-  const SpecInForce in_force = spec_in_force(*cluster, saved.get());
-  if (!Tenants(in_force.fields, home).keeps_records()) co_return out;
+  const std::string ns = resource ? meta_namespace(*resource) : home;
+  if ((resource && ns == home) || !keeps_records(sources->caches, *cluster)) co_return Tenancy();
   if (sources->listing_of(kNamespaceCas, ns) != Listing::kComplete)
     co_return Tenancy{.error = "the operator has not listed the namespaces yet"};
   const auto control = sources->observer.control(home, names.cluster());
   if (!control) co_return Tenancy{.error = sources->observer.why_no_control(home, names.cluster())};
   const auto records = co_await control->user(std::string(kTenantsUser));
   if (!records) co_return Tenancy{.error = records.error()};
-  out.seen.recorded = recorded_tenants(*records);
-  const Tenants tenants(in_force.fields, home, out.seen);
-  Admission admission(*sources, *control, names, tenants);
-  Tenancy first = co_await admission.decide(resource.get(), out);
-  if (!first.record) co_return first;
+  const TenantsSeen stored = stored_tenants(*records);
+  const JsonPtr saved = sources->caches.config_maps.find(home, names.saved_state());
+  const Json spec = spec_in_force(*cluster, saved.get()).fields;
+  Admission first(*sources, *control, names, spec, stored);
+  Tenancy out = co_await first.decide(resource.get());
+  if (!out.record) co_return out;
   // The list of topics can be seconds old, and a change of the records hands topics over.
   control->forget_counts();
-  co_return co_await admission.decide(resource.get(), std::move(out));
+  Admission second(*sources, *control, names, spec, stored);
+  co_return co_await second.decide(resource.get());
+}
+
+io::Task<Tenancy> observe_tenants_of_topic(const Sources* sources, JsonPtr cluster, JsonPtr topic) {
+  if (meta_namespace(*topic) != meta_namespace(*cluster) || is_established(*topic) ||
+      is_being_deleted(*topic) || !keeps_records(sources->caches, *cluster))
+    co_return co_await observe_tenants(sources, cluster, topic);
+  const base::WallMs age =
+      sources->clock.wall_ms() -
+      parse_timestamp(text_at(*topic, {"metadata", "creationTimestamp"})).value_or(0);
+  if (age > -kSkewMs && age < kNamespaceDelayMs)
+    co_return Tenancy{.error = "a new namespace may own the topic", .is_early = true};
+  Tenancy out = co_await observe_tenants(sources, cluster, nullptr);
+  out.seen = {};
+  co_return out;
 }
 
 }  // namespace kube

@@ -15,6 +15,7 @@ struct Tenancy {
   TenantsSeen seen;
   std::string error;  // If it is set, `seen` is incomplete, and the plan must change nothing.
   std::optional<AlterUser> record;  // The records of the tenants have to change first.
+  bool is_early = false;            // The plan has to wait for a moment.
 
   // Adds `record` to a plan that was made with `error`. Only a failure is worth a status.
   void add_record(bool has_failed, Plan& plan) const;
@@ -23,11 +24,12 @@ struct Tenancy {
 // Returns the grants of the Cluster's spec in force, without the recorded namespaces.
 Tenants tenants_of(const Caches& caches, const Json& cluster);
 
-// Returns the Users whose prefix covers the one that an entry * gives to that namespace.
-std::vector<JsonPtr> users_covering(const Caches& caches, const std::string& name_space);
-
-// It asks the controllers only if the Cluster's prefixes can overlap.
+// It asks the controllers only if the Cluster's prefixes can overlap. Without a `resource`, it also
+// releases the namespaces that are gone.
 io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonPtr resource);
+// A new Topic in the Cluster's own namespace waits until a namespace that was created with it has
+// its prefix.
+io::Task<Tenancy> observe_tenants_of_topic(const Sources* sources, JsonPtr cluster, JsonPtr topic);
 
 // Returns the other Users whose ACLs or quotas are outdated after that plan of `resource`.
 std::vector<JsonPtr> users_affected_by(const Caches& caches, const Json& resource,

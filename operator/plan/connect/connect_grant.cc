@@ -111,7 +111,7 @@ std::optional<Readiness> check_connect_grant(const Json& resource, const Connect
   };
   const TopicGrant users = TopicGrant::read(for_users);
   const TopicGrant topics = TopicGrant::read(for_topics);
-  if (const std::string group = connect_group(resource); !users.owns(group))
+  if (const std::string group = connect_group(resource); !users.owns(group, false))
     return beyond("group ", group, users);
   for (const std::string& each : connect_topics(resource)) {
     if (!users.owns(each)) return beyond("topic ", each, users);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <utility>
 
 #include "operator/plan/labels.h"
@@ -14,8 +13,9 @@ namespace kube {
 namespace {
 
 constexpr std::string_view kPlaceholder = "{namespace}";
-// The ACL's resource name is this and the namespace. It is stored, so never change it.
+// An ACL's resource name is one of these and the namespace. They are stored, so never change them.
 constexpr std::string_view kRecordStart = "moldau.dev/tenants/";
+constexpr std::string_view kReservationStart = "moldau.dev/namespaces/";
 constexpr std::string_view kConnectStart = "connect-";
 constexpr std::string_view kLeaderStart = "connect-cluster-";
 
@@ -62,27 +62,57 @@ std::vector<std::string> namespaces_near(const Json& entry, const std::string& o
   return out;
 }
 
+struct UsedName {
+  std::string name;
+  bool is_topic = true;
+};
+
 // Returns the names under `prefix` that a User or Topic uses. A User that may only read all that
-// its own prefix covers has no records there, and so uses nothing.
-std::vector<std::string> names_used(const Json& resource, const std::string& prefix,
-                                    const std::set<std::string>& topics) {
+// its own prefix covers has no records there, and so uses nothing. An invalid one may use any
+// topic.
+std::vector<UsedName> names_used(const Json& resource, const std::string& prefix,
+                                 const std::set<std::string>& topics) {
   if (text_at(resource, {"kind"}) == "Topic") {
     if (find(resource, {"status", "topicId"}) == nullptr) return {};
-    return {topic_name(resource)};
+    return {{topic_name(resource)}};
   }
-  std::vector<std::string> out;
+  std::vector<UsedName> out;
   const auto spec = user_spec(resource);
-  if (!spec) return out;
+  if (!spec) {
+    for (const std::string& each : topics) out.push_back({each});
+    return out;
+  }
   for (const auth::Acl& acl : spec->acls) {
     if (acl.permission != auth::Permission::kAllow || acl.is_wildcard()) continue;
     if (acl.resource != auth::Resource::kTopic) {
-      if (acl.resource != auth::Resource::kCluster) out.push_back(acl.name);
+      if (acl.resource != auth::Resource::kCluster) out.push_back({acl.name, false});
     } else if (acl.name.starts_with(prefix) ||
                (acl.operations() & auth::bit(auth::Operation::kWrite)) != 0) {
-      std::ranges::copy_if(topics, std::back_inserter(out),
-                           [&](const std::string& each) { return acl.covers(each); });
+      for (const std::string& each : topics) {
+        if (acl.covers(each)) out.push_back({each});
+      }
     }
   }
+  return out;
+}
+
+std::string refusal_for(const std::string& owner, const std::string& prefix) {
+  return "The namespace " + owner + " already uses names that start with \"" + prefix +
+         "\". Ask the Cluster's owner to give this namespace an entry of its own in "
+         "spec.security.userNamespaces or spec.topicNamespaces.";
+}
+
+std::set<auth::Acl> acls_of(const TenantsSeen& tenants) {
+  std::set<auth::Acl> out;
+  const auto add = [&](std::string_view start, const std::string& name_space) {
+    out.insert({.principal = "User:" + std::string(kTenantsUser),
+                .resource = auth::Resource::kTransactionalId,
+                .name = std::string(start) + name_space,
+                .operation = auth::Operation::kDescribe,
+                .permission = auth::Permission::kDeny});
+  };
+  for (const std::string& each : tenants.recorded) add(kRecordStart, each);
+  for (const std::string& each : tenants.reserved) add(kReservationStart, each);
   return out;
 }
 
@@ -95,6 +125,8 @@ Tenants::Tenants(const Json& spec, std::string home, TenantsSeen seen)
   for (const Json& each : list_at(spec, {"topicNamespaces"}))
     topics_[text_at(each, {"name"})] = each;
   std::set<std::string> known = seen_.recorded;
+  known.insert(seen_.reserved.begin(), seen_.reserved.end());
+  known.erase(home_);
   for (Entries* entries : {&users_, &topics_}) {
     entries->erase(home_);
     for (const auto& each : *entries) known.insert(each.first);
@@ -126,7 +158,11 @@ Json Tenants::grant(const Entries& entries, const std::string& name_space) const
   };
   for (auto at = owners_.upper_bound(prefix); at != owners_.end() && at->first.starts_with(prefix);
        ++at) {
-    if (!is_own(at->first)) out["excluded"].push_back(at->first);
+    if (is_own(at->first)) continue;
+    const bool is_tenant = std::ranges::any_of(at->second, [&](const std::string& each) {
+      return is_named(each) || seen_.recorded.contains(each);
+    });
+    out[is_tenant ? "excluded" : "reserved"].push_back(at->first);
   }
   return out;
 }
@@ -156,11 +192,31 @@ bool Tenants::covers(const std::string& outer, const std::string& inner) const {
   return false;
 }
 
+// Before the first examination, a topic may be younger than the namespace that has its prefix.
+// Afterwards it is older, so it stays with its owner whatever Users that has at the moment.
+std::optional<std::string> Tenants::owner_among(const std::set<std::string>& topics,
+                                                const std::string& newcomer) const {
+  if (!seen_.reserved.contains(home_) || seen_.reserved.contains(newcomer)) return std::nullopt;
+  for (const std::string& topic : topics) {
+    for (std::size_t size = topic.size(); size > 0; --size) {
+      const auto at = owners_.find(topic.substr(0, size));
+      if (at == owners_.end()) continue;
+      for (const std::string& each : at->second) {
+        if (covers(each, newcomer)) return each;
+      }
+      break;
+    }
+  }
+  return std::nullopt;
+}
+
 std::optional<std::string> Tenants::why_not_admitted(const Json& resource,
                                                      const std::vector<Json>& others,
                                                      const std::set<std::string>& topics) const {
   const std::string name_space = text_at(resource, {"metadata", "namespace"});
   const std::string created = text_at(resource, {"metadata", "creationTimestamp"});
+  if (const auto owner = owner_among(topics, name_space))
+    return refusal_for(*owner, *wildcard_prefixes(name_space).begin());
   for (const Json& other : others) {
     const std::string owner = text_at(other, {"metadata", "namespace"});
     if (lacks_record(owner) ||
@@ -172,17 +228,16 @@ std::optional<std::string> Tenants::why_not_admitted(const Json& resource,
     if (!may_overlap_by_accident(entry) && !(is_connect && owner == home_)) continue;
     const TopicGrant theirs = TopicGrant::read(entry);
     for (const std::string& prefix : wildcard_prefixes(name_space)) {
-      const auto is_taken = [&](const std::string& each) {
-        if (!each.starts_with(prefix)) return false;
-        if (owner == home_) return each.starts_with(kConnectStart);
-        if (each.starts_with(kLeaderStart) && theirs.owns(each.substr(kLeaderStart.size())))
+      const auto is_taken = [&](const UsedName& used) {
+        const auto& [name, is_topic] = used;
+        if (!name.starts_with(prefix)) return false;
+        if (owner == home_) return name.starts_with(kConnectStart);
+        if (name.starts_with(kLeaderStart) && theirs.owns(name.substr(kLeaderStart.size()), false))
           return true;
-        return prefix.starts_with(theirs.prefix) && theirs.owns(each);
+        return prefix.starts_with(theirs.prefix) && theirs.owns(name, is_topic);
       };
-      if (std::ranges::none_of(names_used(other, prefix, topics), is_taken)) continue;
-      return "The namespace " + owner + " already uses names that start with \"" + prefix +
-             "\". Ask the Cluster's owner to give this namespace an entry of its own in "
-             "spec.security.userNamespaces or spec.topicNamespaces.";
+      if (std::ranges::any_of(names_used(other, prefix, topics), is_taken))
+        return refusal_for(owner, prefix);
     }
   }
   return std::nullopt;
@@ -261,21 +316,21 @@ std::string Tenants::warning() const {
   return overlap + (overlap.empty() || limit.empty() ? "" : " ") + limit;
 }
 
-std::set<std::string> recorded_tenants(const UserSeen& seen) {
-  std::set<std::string> out;
+TenantsSeen stored_tenants(const UserSeen& seen) {
+  TenantsSeen out;
   for (const auth::Acl& each : seen.acls) {
-    if (each.name.starts_with(kRecordStart)) out.insert(each.name.substr(kRecordStart.size()));
+    if (each.name.starts_with(kRecordStart))
+      out.recorded.insert(each.name.substr(kRecordStart.size()));
+    if (each.name.starts_with(kReservationStart))
+      out.reserved.insert(each.name.substr(kReservationStart.size()));
   }
   return out;
 }
 
-AlterUser record_of_tenant(const std::string& name_space) {
+AlterUser change_of_tenants(const TenantsSeen& from, const TenantsSeen& to) {
   AlterUser out{.user = std::string(kTenantsUser)};
-  out.to.acls.insert({.principal = "User:" + out.user,
-                      .resource = auth::Resource::kTransactionalId,
-                      .name = std::string(kRecordStart) + name_space,
-                      .operation = auth::Operation::kDescribe,
-                      .permission = auth::Permission::kDeny});
+  out.from.acls = acls_of(from);
+  out.to.acls = acls_of(to);
   return out;
 }
 

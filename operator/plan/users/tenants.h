@@ -3,8 +3,9 @@
 // topicNamespaces grants that prefix. This code is pure.
 //
 // An entry * stands for namespaces that the spec does not name. If its prefixes can overlap others,
-// each such namespace is recorded in the cluster before it gets any right, and before a namespace
-// whose prefix covers its own does. The record lasts as long as the namespace or its topics
+// the cluster stores two facts about each. A namespace is reserved when it is first seen, and then
+// owns the topics under its prefix. It is recorded before it gets any right, and then owns all
+// names there. Both last as long as the namespace or its topics
 // (docs/decisions/0026-user-markers.md).
 #pragma once
 
@@ -22,6 +23,8 @@ namespace kube {
 // What was observed about the tenants for the plan of one resource.
 struct TenantsSeen {
   std::set<std::string> recorded;
+  // The Cluster's own namespace is among them once all namespaces have been examined.
+  std::set<std::string> reserved;
   // These namespaces get nothing, for the reason in the value.
   std::map<std::string, std::string> refused;
 };
@@ -42,9 +45,9 @@ class Tenants {
   std::set<std::string> wildcard_prefixes(const std::string& name_space) const;
   // Whether `outer` has to yield a prefix that an entry * gives to `inner`, once that is recorded.
   bool covers(const std::string& outer, const std::string& inner) const;
-  // Returns why the namespace of `resource` may not be recorded: it would take names that an older
-  // User or Topic among `others` uses. `topics` are those that exist under its prefixes. A
-  // resource without a creation time is the youngest.
+  // Returns why the namespace of `resource` may not be reserved or recorded: it would take topics
+  // that another namespace owns, or names that an older User or Topic among `others` uses. `topics`
+  // are those that exist under its prefixes. A resource without a creation time is the youngest.
   std::optional<std::string> why_not_admitted(const Json& resource, const std::vector<Json>& others,
                                               const std::set<std::string>& topics) const;
 
@@ -58,6 +61,9 @@ class Tenants {
   bool is_named(const std::string& name) const {
     return users_.contains(name) || topics_.contains(name);
   }
+  // Returns the namespace from which `newcomer` would take one of `topics`.
+  std::optional<std::string> owner_among(const std::set<std::string>& topics,
+                                         const std::string& newcomer) const;
   std::string find_overlap(const Json& entry, const Json& wildcard) const;
   std::string find_wildcard_overlap() const;
   std::string find_named_overlap() const;
@@ -71,8 +77,8 @@ class Tenants {
   std::string wildcard_overlap_;
 };
 
-// Returns the namespaces in the ACLs of kTenantsUser.
-std::set<std::string> recorded_tenants(const UserSeen& seen);
-AlterUser record_of_tenant(const std::string& name_space);
+// These translate between the namespaces and the ACLs of kTenantsUser.
+TenantsSeen stored_tenants(const UserSeen& seen);
+AlterUser change_of_tenants(const TenantsSeen& from, const TenantsSeen& to);
 
 }  // namespace kube

@@ -11,13 +11,14 @@ namespace {
 using auth::Operation;
 
 bool allows(const auth::Acl& acl) { return acl.permission == auth::Permission::kAllow; }
+bool is_topic(const auth::Acl& acl) { return acl.resource == auth::Resource::kTopic; }
 
 // The leader of Kafka Connect's workers uses the ID connect-cluster-GROUP. No setting changes that.
 bool is_connect_leader_id(const TopicGrant& names, const auth::Acl& acl) {
   const std::string start = "connect-cluster-";
   return acl.resource == auth::Resource::kTransactionalId &&
          acl.pattern != auth::Pattern::kPrefixed && acl.name.starts_with(start) &&
-         names.owns(acl.name.substr(start.size()));
+         names.owns(acl.name.substr(start.size()), false);
 }
 
 // Returns the highest part that any User gets. `asked` is sorted.
@@ -37,11 +38,12 @@ std::optional<Readiness> remove_ungranted(const TopicGrant& names, std::set<auth
   std::optional<Readiness> out;
   std::erase_if(acls, [&](const auth::Acl& each) {
     if (names.prefix.empty() || !allows(each) || is_connect_leader_id(names, each) ||
-        (each.resource != auth::Resource::kCluster && names.owns(each.name)))
+        (each.resource != auth::Resource::kCluster && names.owns(each.name, is_topic(each))))
       return false;
-    const std::string rule = names.why_withheld(each.name).value_or(
-        "Users in this namespace may have ACLs only for names that start with " + names.prefix +
-        ".");
+    const std::string rule =
+        names.why_withheld(each.name, is_topic(each))
+            .value_or("Users in this namespace may have ACLs only for names that start with " +
+                      names.prefix + ".");
     out =
         Readiness::failed(reason::kNotAllowed, rule + " This ACL was skipped: " + each.to_string());
     return true;
@@ -53,7 +55,7 @@ std::string deny_excluded(const TopicGrant& names, std::set<auth::Acl>& acls) {
   std::set<auth::Acl> denials;
   for (const auth::Acl& each : acls) {
     if (!allows(each) || each.pattern != auth::Pattern::kPrefixed) continue;
-    for (const std::string& prefix : names.excluded) {
+    for (const std::string& prefix : names.withheld(is_topic(each))) {
       if (!prefix.starts_with(each.name)) continue;
       denials.insert({.principal = each.principal,
                       .resource = each.resource,
