@@ -106,7 +106,16 @@ class Runbook:
         return output
 
     def wait(self, what: str, question: Callable[[], Any]) -> Any:
-        return until(what, WAIT, question, every=1, retry_on=(Failed,))
+        return until(what, WAIT, question, every=1, retry_on=(Failed,), explain=self.last_log_lines)
+
+    def last_log_lines(self) -> str:
+        """A line that only repeats an earlier one would push the cause out."""
+        lines: list[str] = []
+        for pod in self.world.pods(self.namespace, "demo", "broker"):
+            name = pod["metadata"]["name"]
+            said = (line.partition('"level"')[2] for line in self.world.api.log(self.namespace, name).splitlines())
+            lines += [f"{name}: {line}" for line in list(dict.fromkeys(said))[-10:]]
+        return "\n".join(lines)
 
     def stop(self, *numbers: int) -> None:
         """Stops brokers one after another, so that the last one stays in the ISR."""
