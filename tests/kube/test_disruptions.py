@@ -128,7 +128,8 @@ def evicted_early(world, namespace):
     """A broker that is evicted while it starts ends at once, and does not go on to lead partitions."""
     create_cluster(world, namespace, controllers=1, config={"min.insync.replicas": "2"})
     world.topic(namespace, "demo", "busy", PARTITIONS)
-    load, dice, name = Load(world, namespace, "demo", "busy", PARTITIONS), random.Random(default_seed()), "demo-broker-1"
+    load = Load(world, namespace, "demo", "busy", PARTITIONS)
+    dice, name = random.Random(default_seed()), "demo-broker-1"
     for _ in range(EARLY_EVICTIONS):
         uid = wait(world, namespace, "the Pod exists", lambda: uids(world, namespace).get(name))
         time.sleep(dice.uniform(0, 1.5))
