@@ -77,6 +77,19 @@ save() {
   done
 }
 
+# upload POD FILE copies a file to data/upload in the tools Pod. containerd can cut the input of `kubectl exec` short
+# without an error, above all if the command ends at once (containerd issues 12734 and 13934).
+upload() {
+  local size attempt
+  size=$(wc -c <"$2") || return
+  for attempt in 1 2 3; do
+    on "$1" "cat >data/upload; sleep 1; [ \$(wc -c <data/upload) -eq $((size)) ] || { rm data/upload; false; }" <"$2" &&
+      return
+  done
+  echo "$1: $2 did not arrive completely in $attempt attempts" >&2
+  return 1
+}
+
 # has_other_leader POD TOPIC PARTITION fails unless another broker leads the partition, and so has all its records.
 has_other_leader() {
   moldau partition list "$2" | grep -E "^[^ ]+ +$3 +[0-9]" | grep -Eqv "^[^ ]+ +$3 +${1##*-} " && return
@@ -93,11 +106,12 @@ copy_topic() {
       [ -d "$1/${replica##*/}" ] || { echo "$pod $replica: skipped, because it is not in $1"; continue; }
       (
         set -o pipefail
-        cd "$1/${replica##*/}" || exit
+        # The last member of the archive proves that all of it has arrived.
+        end=$(mktemp -d) && trap 'rm -r "$end"' EXIT && touch "$end/complete" && cd "$1/${replica##*/}" || exit
         tar -cf - * $([ ! -f .moldau-local-start ] || echo .moldau-local-start) \
-          $([ ! -f ../$checkpoint ] || echo -C .. $checkpoint) |
-          on "$pod" "cd $replica; rm -f * .moldau-local-start; tar -xf -; rm -f partition.metadata"
-      ) || return
+          $([ ! -f ../$checkpoint ] || echo -C .. $checkpoint) -C "$end" complete |
+          on "$pod" "cd $replica; rm -f * .moldau-local-start; tar -xf -; sleep 1; rm complete; rm -f partition.metadata"
+      ) || { echo "$pod $replica: the copy is incomplete; repeat copy_topic before you start the nodes" >&2; return 1; }
       echo "$pod $replica: copied"
       copied=yes
     done

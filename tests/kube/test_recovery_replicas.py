@@ -16,6 +16,8 @@ from kube.steps import cluster_condition, patch, uids
 CLUSTER = {"is_secured": True, "controllers": 1}
 ALL = (1, 2, 3)
 RECORDS = numbered(12)
+# This stands for a container runtime that drops the end of the input.
+CUT_INPUT = 'kubectl() { if [ "$1" = exec ]; then head -c 100; else cat; fi | command kubectl "$@"; }\n'
 
 
 def names(topic, number=1):
@@ -114,6 +116,12 @@ def restore_segment(book, heading):
     patch(book.world, book.namespace, {"config": {"moldau.scrub.interval.ms": "2000"}})
     book.shell("start_nodes")
     book.wait("a broker logs the damage", lambda: "a damaged batch cannot be repaired at present" in book.log(*ALL))
+
+    damaged = Path(files[0]).read_bytes()
+    status, _, errors = book.attempt(CUT_INPUT + "set +e\n" + book.sections[heading][0].replace("start_nodes", ""),
+                                     SEGMENT=intact.name, **names("everywhere"))
+    check(status != 0 and "did not arrive completely" in errors, f"status {status}: {errors}")
+    equal(Path(files[0]).read_bytes(), damaged, "the segment after an incomplete upload")
 
     book.follow(heading, SEGMENT=intact.name, **names("everywhere"))
     book.wait("all replicas are intact", lambda: all(Path(path).read_bytes() == intact.read_bytes() for path in files))
