@@ -118,6 +118,8 @@ def repair_replica(procedure, site):
     equal(cluster.consume("orders"), RECORDS, "the records")
     cluster.check_replicas_hold("orders", RECORDS)
 
+    start_together(cluster.brokers)
+    await_ready(cluster)
     cluster.moldau("topic", "create", "only", "-p", "1", "-r", "1")
     cluster.produce("only", RECORDS)
     broker = cluster.broker(cluster.partition("only")["leader"])
