@@ -8,6 +8,7 @@
 #include "operator/plan/names.h"
 #include "operator/plan/readiness.h"
 #include "operator/plan/status.h"
+#include "operator/types/user.h"
 
 namespace kube {
 namespace {
