@@ -83,8 +83,8 @@ upload() {
   local size attempt
   size=$(wc -c <"$2") || return
   for attempt in 1 2 3; do
-    on "$1" "cat >data/upload; sleep 1; [ \$(wc -c <data/upload) -eq $((size)) ] || { rm data/upload; false; }" <"$2" &&
-      return
+    on "$1" "cat >data/upload && sleep 1 && [ \$(wc -c <data/upload) -eq $((size)) ] ||
+      { rm -f data/upload; false; }" <"$2" && return
   done
   echo "$1: $2 did not arrive completely in $attempt attempts" >&2
   return 1
