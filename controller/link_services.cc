@@ -57,7 +57,8 @@ void Controller::Core::serve_links() {
     return decision;
   });
   serve_method(proto::methods::kSyncLink, [this](const auto& request) {
-    auto decision = cluster::sync_link(request, *state_.head(), settings_, link_reports_, random_);
+    auto decision = cluster::sync_link(request, *state_.head(), settings_, link_reports_, random_,
+                                       seams_.clock.wall_ms());
     // A change beyond the capacity will be refused, so it must not be logged as done.
     if (!cluster::check_capacity(decision.records, state_.head())) return decision;
     audit_copied_acls(request.link(), decision.records, seams_.diag);

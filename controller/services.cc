@@ -125,13 +125,15 @@ void Controller::Core::serve_admin() {
     return decision;
   });
   serve_method(proto::methods::kCreateTopics, [this](const auto& request) {
-    return cluster::create_topics(request, *state_.head(), settings_, random_);
+    return cluster::create_topics(request, *state_.head(), settings_, random_,
+                                  seams_.clock.wall_ms());
   });
   serve_method(proto::methods::kDeleteTopics, [this](const auto& request) {
     return cluster::delete_topics(request, *state_.head());
   });
   serve_method(proto::methods::kRestoreTopic, [this](const auto& request) {
-    return cluster::begin_topic_restore(request, *state_.head(), settings_, random_);
+    return cluster::begin_topic_restore(request, *state_.head(), settings_, random_,
+                                        seams_.clock.wall_ms());
   });
   serve_method(proto::methods::kCancelTopicRestore, [this](const auto& request) {
     return cluster::cancel_topic_restore(request, *state_.head());

@@ -25,7 +25,7 @@ class Capacities : public Decide {
     return records;
   }
   Records creation(const std::string& name) {
-    return create_topics(create_request(name), *image, settings, random).records;
+    return create_topics(create_request(name), *image, settings, random, 0).records;
   }
   // Returns the error, or nothing, when every kind has this limit.
   std::string refusal(const Records& records, std::int64_t bytes_max) const {

@@ -54,7 +54,7 @@ std::vector<proto::Record> bootstrap(base::Uuid cluster_id, std::int16_t level =
 
 Decision<proto::CreateTopicsReply> create_topics(const proto::CreateTopicsRequest& request,
                                                  const meta::Image& image, const Settings& settings,
-                                                 base::Random& random);
+                                                 base::Random& random, base::WallMs now);
 Decision<proto::DeleteTopicsReply> delete_topics(const proto::DeleteTopicsRequest& request,
                                                  const meta::Image& image);
 Decision<proto::CreatePartitionsReply> create_partitions(

@@ -32,7 +32,7 @@ RandomCluster::RandomCluster() {
     topic->set_partitions(2);
     topic->set_replication_factor(name[0] == 'a' ? 3 : 2);
   }
-  apply(create_topics(request, *image_, settings_, random_).records);
+  apply(create_topics(request, *image_, settings_, random_, 0).records);
   check();
 }
 

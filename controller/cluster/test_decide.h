@@ -167,7 +167,7 @@ class Decide : public testing::Test {
   }
   // Decides, applies, and answers the code of the one topic.
   ErrorCode create(const proto::CreateTopicsRequest& request) {
-    auto decision = create_topics(request, *image, settings, random);
+    auto decision = create_topics(request, *image, settings, random, 0);
     if (!decision.records.empty()) apply(decision.records);
     last_message = decision.reply.topics(0).error().message();
     return static_cast<ErrorCode>(decision.reply.topics(0).error().code());

@@ -20,7 +20,8 @@ Decision<proto::AlterLinkReply> alter_link(const proto::AlterLinkRequest& reques
 // nothing.
 Decision<proto::SyncLinkReply> sync_link(const proto::SyncLinkRequest& request,
                                          const meta::Image& image, const Settings& settings,
-                                         LinkReports& reports, base::Random& random);
+                                         LinkReports& reports, base::Random& random,
+                                         base::WallMs now);
 
 // Begins promotions and resyncs, or fails topics over.
 Decision<proto::AlterMirrorsReply> alter_mirrors(const proto::AlterMirrorsRequest& request,

@@ -25,43 +25,6 @@ namespace {
 using wire::ErrorCode;
 using SourceTopic = proto::SyncLinkRequest::Topic;
 
-Verdict<void> check_source_topic(const SourceTopic& source) {
-  const auto is_possible = [](std::int64_t offset) {
-    return offset >= 0 && offset <= kSourceOffsetMax;
-  };
-  if (source.first_offsets().empty() || !std::ranges::all_of(source.first_offsets(), is_possible)) {
-    return refuse(ErrorCode::kInvalidRequest,
-                  "The source reports no partitions or an impossible offset for the topic.");
-  }
-  if (source.source_leader_epoch() > kSourceEpochMax) {
-    return refuse(ErrorCode::kInvalidRequest, "A mirror cannot follow leader epochs above " +
-                                                  std::to_string(kSourceEpochMax) + ".");
-  }
-  return {};
-}
-
-// The topic may be taken over only if each of its leader epochs is older than the source's
-// promotion. Otherwise both clusters could have different records in the same epoch.
-Verdict<void> check_take_over(const meta::Topic& topic, const SourceTopic& source) {
-  if (source.source_promoted_epoch() <= largest_leader_epoch(topic)) {
-    return refuse(ErrorCode::kTopicAlreadyExists,
-                  "The topic here has newer leader epochs than the source's promotion, so this "
-                  "cluster may have the newer records. To copy the source's topic instead, delete "
-                  "this one.");
-  }
-  if (source.source_promoted_epoch() > kSourceEpochMax) {
-    return refuse(ErrorCode::kInvalidRequest, "A mirror cannot follow leader epochs above " +
-                                                  std::to_string(kSourceEpochMax) + ".");
-  }
-  if (topic.partitions.size() > static_cast<std::size_t>(source.first_offsets_size())) {
-    return refuse(ErrorCode::kInvalidPartitions,
-                  "The topic has " + std::to_string(topic.partitions.size()) +
-                      " partitions here, but only " + std::to_string(source.first_offsets_size()) +
-                      " at the source. Add the missing partitions at the source.");
-  }
-  return {};
-}
-
 bool covers_any_topic(const auth::Acl& acl, const std::set<std::string>& names) {
   const auto first = acl.is_wildcard() ? names.begin() : names.lower_bound(acl.name);
   return acl.resource == auth::Resource::kTopic && first != names.end() && acl.covers(*first);
@@ -83,12 +46,13 @@ class MirrorUpdates {
  public:
   MirrorUpdates(const proto::SyncLinkRequest& request, const meta::Link& link,
                 const meta::Image& image, const Settings& settings, base::Random& random,
-                Decision<proto::SyncLinkReply>& out)
+                base::WallMs now, Decision<proto::SyncLinkReply>& out)
       : request_(request),
         link_(link),
         image_(image),
         settings_(settings),
         random_(random),
+        now_(now),
         out_(out),
         topics_(topics_of_link(link, image)) {}
 
@@ -114,6 +78,7 @@ class MirrorUpdates {
   const meta::Image& image_;
   const Settings& settings_;
   base::Random& random_;
+  const base::WallMs now_;
   Decision<proto::SyncLinkReply>& out_;
   const LinkTopics topics_;
   std::set<std::string> collision_keys_;
@@ -198,7 +163,7 @@ Verdict<void> MirrorUpdates::create(const SourceTopic& source) {
   wanted->set_partitions(source.first_offsets_size());
   wanted->set_replication_factor(
       static_cast<std::int32_t>(mirror_replication_factor(source, image_, settings_)));
-  auto created = create_topics(request, image_, settings_, random_);
+  auto created = create_topics(request, image_, settings_, random_, now_);
   const auto& result = created.reply.topics(0);
   if (result.has_error()) {
     return refuse(static_cast<ErrorCode>(result.error().code()), result.error().message());
@@ -376,14 +341,15 @@ Verdict<const meta::Link*> find_synced_link(const proto::SyncLinkRequest& reques
 
 Decision<proto::SyncLinkReply> sync_link(const proto::SyncLinkRequest& request,
                                          const meta::Image& image, const Settings& settings,
-                                         LinkReports& reports, base::Random& random) {
+                                         LinkReports& reports, base::Random& random,
+                                         base::WallMs now) {
   Decision<proto::SyncLinkReply> out;
   const auto link = find_synced_link(request, image);
   if (!link) {
     set_error(out.reply.mutable_error(), link.error());
     return out;
   }
-  MirrorUpdates updates(request, **link, image, settings, random, out);
+  MirrorUpdates updates(request, **link, image, settings, random, now, out);
   updates.add_topics();
   updates.add_acls();
   const meta::Link after = link_after_sync(**link, request, updates.adds_partitions(), image);

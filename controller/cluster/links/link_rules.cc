@@ -96,4 +96,43 @@ std::int32_t largest_leader_epoch(const meta::Topic& topic) {
   return largest;
 }
 
+namespace {
+
+Verdict<void> check_source_epoch(std::int32_t epoch) {
+  if (epoch <= kSourceEpochMax) return {};
+  return refuse(wire::ErrorCode::kInvalidRequest, "A mirror cannot follow leader epochs above " +
+                                                      std::to_string(kSourceEpochMax) + ".");
+}
+
+}  // namespace
+
+Verdict<void> check_source_topic(const proto::SyncLinkRequest::Topic& source) {
+  const auto is_possible = [](std::int64_t offset) {
+    return offset >= 0 && offset <= kSourceOffsetMax;
+  };
+  if (source.first_offsets().empty() || !std::ranges::all_of(source.first_offsets(), is_possible)) {
+    return refuse(wire::ErrorCode::kInvalidRequest,
+                  "The source reports no partitions or an impossible offset for the topic.");
+  }
+  return check_source_epoch(source.source_leader_epoch());
+}
+
+Verdict<void> check_take_over(const meta::Topic& topic,
+                              const proto::SyncLinkRequest::Topic& source) {
+  if (source.source_promoted_epoch() <= largest_leader_epoch(topic)) {
+    return refuse(wire::ErrorCode::kTopicAlreadyExists,
+                  "The topic here has newer leader epochs than the source's promotion, so this "
+                  "cluster may have the newer records. To copy the source's topic instead, delete "
+                  "this one.");
+  }
+  if (auto good = check_source_epoch(source.source_promoted_epoch()); !good) return good;
+  if (topic.partitions.size() > static_cast<std::size_t>(source.first_offsets_size())) {
+    return refuse(wire::ErrorCode::kInvalidPartitions,
+                  "The topic has " + std::to_string(topic.partitions.size()) +
+                      " partitions here, but only " + std::to_string(source.first_offsets_size()) +
+                      " at the source. Add the missing partitions at the source.");
+  }
+  return {};
+}
+
 }  // namespace controller::cluster

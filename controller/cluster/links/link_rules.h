@@ -10,6 +10,7 @@
 
 #include "common/meta/image.h"
 #include "controller/cluster/verdict.h"
+#include "proto/link.pb.h"
 #include "proto/records.pb.h"
 
 namespace controller::cluster {
@@ -39,5 +40,11 @@ proto::Record mirror_record(const meta::Topic& topic, const meta::Mirror& mirror
 proto::Record raised_epoch_record(const meta::Topic& topic, std::size_t index, std::int32_t epoch,
                                   bool may_truncate);
 std::int32_t largest_leader_epoch(const meta::Topic& topic);
+
+Verdict<void> check_source_topic(const proto::SyncLinkRequest::Topic& source);
+// The topic may be taken over only if each of its leader epochs is older than the source's
+// promotion. Otherwise both clusters could have different records in the same epoch.
+Verdict<void> check_take_over(const meta::Topic& topic,
+                              const proto::SyncLinkRequest::Topic& source);
 
 }  // namespace controller::cluster

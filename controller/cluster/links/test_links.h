@@ -72,7 +72,7 @@ class DecideLinks : public Decide {
     return request;
   }
   proto::SyncLinkReply sync(const proto::SyncLinkRequest& request) {
-    return take(sync_link(request, *image, settings, reports, random));
+    return take(sync_link(request, *image, settings, reports, random, 0));
   }
   ErrorCode sync(const proto::SyncLinkRequest::Topic& topic) {
     auto request = sync_request();

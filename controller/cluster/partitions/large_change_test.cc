@@ -71,7 +71,7 @@ TEST_F(LargeChange, RepairsAnInterruptedReturn) {
 // Goal: small changes and the creation of a topic stay atomic.
 TEST_F(LargeChange, LeavesOtherChangesWhole) {
   EXPECT_EQ(split_change(fencing(), 1 << 20).size(), 1U);
-  const auto creation = create_topics(create_request("v", 50), *image, settings, random).records;
+  const auto creation = create_topics(create_request("v", 50), *image, settings, random, 0).records;
   EXPECT_EQ(split_change(creation, kEntryBytes).size(), 1U);
 }
 

@@ -91,7 +91,7 @@ TEST_F(AlterBucket, AllowsOnlyInternalTopicsDuringARestore) {
     request.mutable_topics()->rbegin()->set_partitions(1);
     request.mutable_topics()->rbegin()->set_replication_factor(1);
   }
-  const auto reply = create_topics(request, *image, settings, random).reply;
+  const auto reply = create_topics(request, *image, settings, random, 0).reply;
   EXPECT_EQ(reply.topics(0).error().code(), std::to_underlying(ErrorCode::kBrokerNotAvailable));
   EXPECT_EQ(reply.topics(1).error().code(), 0);
   enter(RestoreStage::kDone);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/return_if_error.h"
+#include "common/base/timed_uuid.h"
 #include "common/meta/apply.h"
 #include "common/meta/reportable_text.h"
 #include "common/meta/tier/bucket.h"
@@ -178,7 +179,7 @@ Verdict<void> check_restore_report(const proto::ReportTopicRestoreRequest& reque
 
 RestoreDecision begin_topic_restore(const proto::RestoreTopicRequest& request,
                                     const meta::Image& image, const Settings& settings,
-                                    base::Random& random) {
+                                    base::Random& random, base::WallMs now) {
   if (const TopicRestore* running = running_restore(
           image, [&](const TopicRestore& each) { return each.name == request.name(); })) {
     if (running->source_name == request.source_name() && running->time_ms == request.time_ms() &&
@@ -191,7 +192,7 @@ RestoreDecision begin_topic_restore(const proto::RestoreTopicRequest& request,
   if (const auto good = check_restore_request(request, image, settings); !good)
     return refuse_restore(good);
   return store_restore({.name = request.name(),
-                        .topic_id = base::Uuid::random(random).signed_by(image.cluster_id()),
+                        .topic_id = base::timed_uuid(now, random).signed_by(image.cluster_id()),
                         .source_name = request.source_name(),
                         .time_ms = request.time_ms(),
                         .configs = {request.configs().begin(), request.configs().end()},

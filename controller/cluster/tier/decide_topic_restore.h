@@ -18,7 +18,7 @@ inline constexpr std::size_t kTopicRestoreTextBytesMax = 2000;
 Decision<proto::TopicRestoreReply> begin_topic_restore(const proto::RestoreTopicRequest& request,
                                                        const meta::Image& image,
                                                        const Settings& settings,
-                                                       base::Random& random);
+                                                       base::Random& random, base::WallMs now);
 Decision<proto::TopicRestoreReply> cancel_topic_restore(
     const proto::CancelTopicRestoreRequest& request, const meta::Image& image);
 // A topic that cannot be created makes the restore fail, and not the request.

@@ -36,7 +36,7 @@ class TopicRestores : public Decide {
     request.set_name(name);
     request.set_time_ms(time);
     if (!config.empty()) request.add_configs(config);
-    return take(begin_topic_restore(request, *image, settings, random));
+    return take(begin_topic_restore(request, *image, settings, random, 0));
   }
   ErrorCode cancel(const std::string& name) {
     proto::CancelTopicRestoreRequest request;

@@ -1,6 +1,7 @@
 #include <map>
 #include <set>
 
+#include "common/base/timed_uuid.h"
 #include "common/meta/apply.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/tier/decide_alter_bucket.h"
@@ -146,9 +147,9 @@ std::int64_t partitions_asked(const proto::CreateTopicsRequest& request, const S
   return total;
 }
 
-base::Uuid fresh_id(const meta::Image& image, base::Random& random) {
+base::Uuid fresh_id(const meta::Image& image, base::Random& random, base::WallMs now) {
   for (;;) {
-    base::Uuid id = base::Uuid::random(random);
+    base::Uuid id = base::timed_uuid(now, random);
     if (image.level() >= base::kSignedIdsLevel) id = id.signed_by(image.cluster_id());
     if (!image.topic(id)) return id;
   }
@@ -158,7 +159,7 @@ base::Uuid fresh_id(const meta::Image& image, base::Random& random) {
 
 Decision<proto::CreateTopicsReply> create_topics(const proto::CreateTopicsRequest& request,
                                                  const meta::Image& image, const Settings& settings,
-                                                 base::Random& random) {
+                                                 base::Random& random, base::WallMs now) {
   Decision<proto::CreateTopicsReply> out;
   std::map<std::string, int> times;
   for (const auto& topic : request.topics()) ++times[topic.name()];
@@ -197,7 +198,7 @@ Decision<proto::CreateTopicsReply> create_topics(const proto::CreateTopicsReques
     reply->set_partitions(static_cast<std::int32_t>(planned->partitions.size()));
     reply->set_replication_factor(static_cast<std::int32_t>(planned->partitions.front().size()));
     if (request.validate_only()) continue;
-    const base::Uuid id = fresh_id(image, random);
+    const base::Uuid id = fresh_id(image, random, now);
     meta::to_proto(id, reply->mutable_topic_id());
     add_records(topic.name(), id, *planned, image, out.records);
   }

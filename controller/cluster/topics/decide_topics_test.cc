@@ -1,3 +1,4 @@
+#include "common/base/timed_uuid.h"
 #include "controller/cluster/test_decide.h"
 
 namespace controller::cluster {
@@ -26,7 +27,7 @@ TEST_F(Decide, RefusesCollidingNames) {
   EXPECT_NE(last_message.find("a.b_c"), std::string::npos);
   proto::CreateTopicsRequest request = create_request("x.y");
   add_topic(request, "x_y");
-  auto decision = create_topics(request, *image, settings, random);
+  auto decision = create_topics(request, *image, settings, random, 0);
   EXPECT_EQ(decision.reply.topics(0).error().code(), 0);
   EXPECT_EQ(decision.reply.topics(1).error().code(),
             static_cast<int>(ErrorCode::kInvalidTopicException));
@@ -35,6 +36,13 @@ TEST_F(Decide, RefusesCollidingNames) {
   removal.add_topics()->set_name("a.b_c");
   apply(delete_topics(removal, *image).records);
   EXPECT_EQ(create(create_request("a_b.c")), ErrorCode::kNone);
+}
+
+// Goal: the operator can tell from a topic's ID whether the topic is older than a namespace.
+TEST_F(Decide, GivesATopicAnIdWithItsCreationTime) {
+  add_broker(1);
+  apply(create_topics(create_request("a"), *image, settings, random, 1'800'000'000'123).records);
+  EXPECT_EQ(base::time_of(image->topic("a")->id), 1'800'000'000'123);
 }
 
 // Goal: counts and factors, with the number of brokers in the message.
@@ -155,9 +163,9 @@ TEST_F(Decide, JudgesEachTopicOfARequest) {
   config->set_key("retention.ms");
   config->set_value("9");
   request.set_validate_only(true);
-  EXPECT_TRUE(create_topics(request, *image, settings, random).records.empty());
+  EXPECT_TRUE(create_topics(request, *image, settings, random, 0).records.empty());
   request.set_validate_only(false);
-  auto decision = create_topics(request, *image, settings, random);
+  auto decision = create_topics(request, *image, settings, random, 0);
   ASSERT_EQ(decision.reply.topics_size(), 4);
   EXPECT_EQ(decision.reply.topics(0).error().code(), 0);
   EXPECT_EQ(decision.reply.topics(1).error().code(), static_cast<int>(ErrorCode::kInvalidConfig));
