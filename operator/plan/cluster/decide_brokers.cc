@@ -98,7 +98,11 @@ void let_drain(Draft& draft, DraftNode& node) {
     return;
   }
   if (!seen->draining) {
-    draft.actions.push_back(DrainBroker{node.id});
+    // The mark is stored first. Without it, an operator that restarts would take the drain for a
+    // person's, and would not cancel it when the broker is kept after all.
+    const bool awaits_mark =
+        node.state == NodeState::kMember && node.volume != nullptr && !is_ending(node.volume);
+    if (!awaits_mark) draft.actions.push_back(DrainBroker{node.id});
   } else {
     draft.questions.drains.insert(node.id);
     message += ": " + std::to_string(seen->replicas) + " replicas left";

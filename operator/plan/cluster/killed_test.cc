@@ -51,6 +51,26 @@ TEST(KilledOperator, DoesNotStopAScaleUp) {
 TEST(KilledOperator, DoesNotStopADrain) {
   survives_being_killed({{"brokers", {{"replicas", 5}}}}, {{"brokers", {{"replicas", 3}}}}, false);
 }
+// Goal: a scale-down that is taken back leaves no broker draining, wherever the operator was
+// killed.
+TEST(KilledOperator, ForgetsNoDrain) {
+  for (std::size_t actions = 0; actions < 12; ++actions) {
+    World world(Json{{"brokers", {{"replicas", 4}}}});
+    run(world);
+    world.stuck_drains = true;
+    world.cluster["spec"]["brokers"]["replicas"] = 3;
+    for (std::size_t done = 0; done < actions;) {
+      const Plan plan = world.plan();
+      for (const Action& action : plan.actions) {
+        if (done++ < actions) world.act(action);
+      }
+      if (plan.actions.empty()) break;
+    }
+    world.cluster["spec"]["brokers"]["replicas"] = 4;
+    run(world);
+    EXPECT_FALSE(world.brokers.at(4).draining) << actions;
+  }
+}
 TEST(KilledOperator, DoesNotStopAQuorumThatGrows) {
   survives_being_killed({{"controllers", {{"replicas", 1}}}}, {{"controllers", {{"replicas", 5}}}},
                         false);
