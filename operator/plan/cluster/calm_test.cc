@@ -43,6 +43,18 @@ TEST(WrongSpec, HealsByTheLastGoodOne) {
   EXPECT_EQ(condition_of(world.cluster, "Ready")["observedGeneration"], 1);
 }
 
+// Goal: the status does not blame spec.updatePolicy.paused for a roll that a typo has stopped.
+TEST(WrongSpec, PausesARoll) {
+  World world = installed();
+  world.cluster["spec"] = {{"image", "next"}};
+  for (const Action& action : world.plan().actions) world.act(action);
+  world.cluster["spec"]["config"] = {{"no.such.key", 1}};
+  run(world);
+  EXPECT_EQ(
+      condition_of(world.cluster, "UpgradeBlocked")["message"],
+      "spec.config.no.such.key: unknown config. Restarts are paused until the spec is valid.");
+}
+
 // Goal: a roll does not finish the deletion of a claim.
 TEST(DeletedClaim, StopsRollsAndEvictions) {
   World world = installed({{"image", "one"}});
