@@ -78,6 +78,8 @@ class Control {
   io::Task<std::expected<PartitionCounts, std::string>> partition_counts(std::string prefix);
   // The next partition_counts() does not use an earlier listing.
   void forget_counts() { counts_at_.reset(); }
+  // Whether the last listing has the topic, with an earlier creation time or with none.
+  bool existed_before(const std::string& topic, base::WallMs time) const;
   // A plan is about to create or grow the topic. Plans that run beside it must count that.
   void reserve(const std::string& topic, std::int32_t partitions);
   // Its markers may be some seconds old, apart from the changes made through this Control.
@@ -130,6 +132,11 @@ class Control {
   io::Task<void> survey_topics(ControlSeen& seen);
   io::Task<std::expected<UserSeen, std::string>> describe_user(std::string name);
 
+  struct ListedTopic {
+    std::int32_t partitions = 0;
+    std::optional<base::WallMs> created;
+  };
+  using Listed = std::map<std::string, ListedTopic>;
   using Described = std::expected<std::optional<TopicSeen>, std::string>;
   template <class Item, class Result>
   using Waiting = std::vector<typename Gather<Item, Result>::Waiting>;
@@ -140,7 +147,7 @@ class Control {
   void send_deletes(Waiting<DeleteTopic, ControlResult> waiting);
   // `counts` has the topics up to `after`, from earlier pages.
   void send_listing(Waiting<std::monostate, ControlResult> waiting, const std::string& after = "",
-                    PartitionCounts counts = {});
+                    Listed listed = {});
   void send_link_describes(Waiting<std::monostate, DescribedLinks> waiting);
 
   io::Executor& executor_;
@@ -158,7 +165,7 @@ class Control {
   std::size_t health_digest_ = 0;
   std::shared_ptr<const LinksSeen> links_;
   base::Instant links_at_{};
-  PartitionCounts counts_;
+  Listed listed_;
   std::optional<base::Instant> counts_at_;
   struct Reserved {
     std::int32_t partitions = 0;

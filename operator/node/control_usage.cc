@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/timed_uuid.h"
 #include "operator/node/control_calls.h"
 #include "proto/methods.h"
 
@@ -22,14 +23,19 @@ io::Task<std::expected<Control::PartitionCounts, std::string>> Control::partitio
     if (!listed) co_return std::unexpected(listed.error());
   }
   PartitionCounts out;
-  for (auto at = counts_.lower_bound(prefix); at != counts_.end() && at->first.starts_with(prefix);
+  for (auto at = listed_.lower_bound(prefix); at != listed_.end() && at->first.starts_with(prefix);
        ++at)
-    out.insert(*at);
+    out[at->first] = at->second.partitions;
   std::erase_if(reserved_, [&](const auto& each) { return each.second.until <= executor_.now(); });
   for (const auto& [topic, each] : reserved_) {
     if (topic.starts_with(prefix)) out[topic] = std::max(out[topic], each.partitions);
   }
   co_return out;
+}
+
+bool Control::existed_before(const std::string& topic, base::WallMs time) const {
+  const auto at = listed_.find(topic);
+  return at != listed_.end() && (!at->second.created || *at->second.created < time);
 }
 
 void Control::reserve(const std::string& topic, std::int32_t partitions) {
@@ -38,22 +44,23 @@ void Control::reserve(const std::string& topic, std::int32_t partitions) {
 
 // Every caller that waits keeps this Control alive.
 void Control::send_listing(Waiting<std::monostate, ControlResult> waiting, const std::string& after,
-                           PartitionCounts counts) {
+                           Listed listed) {
   proto::DescribeTopicsRequest request;
   request.set_all(true);
   request.set_after(after);
   ask<proto::DescribeTopicsReply>(
       proto::methods::kDescribeTopics, request.SerializeAsString(),
-      [this, waiting = std::move(waiting), counts = std::move(counts)](auto reply) mutable {
+      [this, waiting = std::move(waiting), listed = std::move(listed)](auto reply) mutable {
         if (!reply) return fail_all(waiting, reply.error());
         for (const auto& each : reply->topics()) {
-          if (!each.internal()) counts[each.name()] = each.partitions_size();
+          if (each.internal()) continue;
+          listed[each.name()] = {each.partitions_size(), base::time_of(uuid_of(each.topic_id()))};
         }
         if (reply->has_more() && !reply->topics().empty()) {
           const std::string& last = reply->topics().rbegin()->name();
-          return send_listing(std::move(waiting), last, std::move(counts));
+          return send_listing(std::move(waiting), last, std::move(listed));
         }
-        counts_ = std::move(counts);
+        listed_ = std::move(listed);
         counts_at_ = executor_.now();
         for (auto& each : waiting) each.answer(ControlResult());
       });

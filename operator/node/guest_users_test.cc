@@ -1,4 +1,5 @@
 // These tests run the whole operator with Users in other namespaces than their Cluster's.
+#include "common/base/timed_uuid.h"
 #include "operator/node/test_users.h"
 
 namespace kube {
@@ -25,6 +26,16 @@ class GuestUsers : public Users {
     server.create(kConfigMaps, {{"metadata", {{"name", "kube-root-ca.crt"}, {"namespace", ns}}}});
   }
   void create_topic(const char* name) { nodes.cluster("n", "demo").topics[name] = {{1, 1}, {{1}}}; }
+  // The test's API server gives all objects the same creation time.
+  void create_topic(const char* name, std::chrono::seconds after_namespaces) {
+    base::Random random(1);
+    const base::WallMs time =
+        parse_timestamp("2026-01-01T00:00:00Z").value() + 1'000 * after_namespaces.count();
+    nodes.cluster("n", "demo").topics[name] = {base::timed_uuid(time, random), {{1}}};
+  }
+  std::string message_of(const std::string& ns) const {
+    return text_at(*server.find(kUsers, ns, "app"), {"status", "message"});
+  }
   bool may_read(const std::string& user, const char* name,
                 auth::Resource resource = auth::Resource::kTopic) const {
     const std::vector<auth::Acl> all(access.acls.begin(), access.acls.end());
@@ -119,9 +130,13 @@ TEST_F(GuestUsers, YieldAPrefixWhileItsNamespaceOrTopicsExist) {
   EXPECT_TRUE(until([&] { return access.acls == before; }, seconds(5)));
 }
 
+// If the parameter is true, the operator watches each namespace separately, and a User is invalid.
+class UpgradedGuests : public GuestUsers, public testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(Watches, UpgradedGuests, testing::Bool());
+
 // Goal: an upgrade revokes what an earlier release granted, and both tenants keep their own topics.
 // Method: the records and the denials are removed while no operator runs.
-TEST_F(GuestUsers, LoseWhatAnEarlierReleaseGranted) {
+TEST_P(UpgradedGuests, LoseWhatAnEarlierReleaseGranted) {
   apply_guest("pay", "app");
   apply_guest("pay-prod", "app");
   start_all();
@@ -133,7 +148,10 @@ TEST_F(GuestUsers, LoseWhatAnEarlierReleaseGranted) {
     return each.permission == auth::Permission::kDeny && !UserMarker::read(each);
   });
   ASSERT_TRUE(may_read("pay_app", "pay-prod-cards"));
-  install();
+  if (GetParam())
+    server.change(kUsers, "pay", "app", [](Json& user) { user["spec"]["acls"]["consume"] = 5; });
+  install(GetParam() ? std::vector<std::string>{"n", "pay", "pay-prod", "pay-eu"}
+                     : std::vector<std::string>());
   EXPECT_TRUE(until(
       [&] {
         EXPECT_TRUE(may_read("pay-prod_app", "pay-prod-cards") &&
@@ -161,6 +179,53 @@ TEST_F(GuestUsers, CannotTakeNamesThatAreInUse) {
   ASSERT_TRUE(until([&] { return all_ready(); }, seconds(5)));
   EXPECT_TRUE(may_read("pay-eu_app", "pay-eu-orders"));
   EXPECT_FALSE(may_read("pay_app", "pay-eu-orders"));
+}
+
+// Goal: nobody reads a topic that came around the same time as its namespace, until the Cluster's
+// owner decides. Method: both appear while no operator runs.
+TEST_F(GuestUsers, CannotReadATopicThatMayBeEithers) {
+  apply_guest("pay", "app");
+  start_all();
+  uninstall();
+  create_topic("pay-eu-cards", seconds(600));
+  create_topic("pay-us-cards", seconds(-30));
+  create_topic("pay-uk-cards", seconds(-90));
+  for (const char* ns : {"pay-eu", "pay-us", "pay-uk"}) create_namespace(ns);
+  for (const char* ns : {"pay-eu", "pay-uk"}) apply_guest(ns, "app");
+  install();
+  ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
+  world.run_for(seconds(2));
+  expect_quiet(seconds(20));
+  EXPECT_FALSE(may_read("pay_app", "pay-eu-cards") || may_read("pay-eu_app", "pay-eu-cards"));
+  EXPECT_FALSE(may_read("pay_app", "pay-us-cards") || may_read("pay-uk_app", "pay-uk-cards"));
+  EXPECT_TRUE(may_read("pay_app", "pay-uk-cards"));
+  for (const char* ns : {"pay", "pay-eu"})
+    EXPECT_THAT(message_of(ns), HasSubstr("around the same time as the namespace pay-"));
+  cluster["security"]["userNamespaces"].push_back({{"name", "pay-eu"}, {"prefix", "pay-eu-"}});
+  cluster["security"]["userNamespaces"].push_back({{"name", "pay-us"}, {"prefix", "us."}});
+  apply_cluster("demo", cluster);
+  ASSERT_TRUE(until_reason("pay-eu", "app", "Ready"));
+  world.run_for(seconds(2));
+  EXPECT_TRUE(may_read("pay-eu_app", "pay-eu-cards") && may_read("pay_app", "pay-us-cards"));
+  EXPECT_FALSE(may_read("pay_app", "pay-eu-cards"));
+}
+
+// Goal: a tenant that has kept a prefix also keeps the topics that it creates there later. The
+// namespace gets the prefix within five minutes after the last of them is gone.
+TEST_F(GuestUsers, KeepLaterTopicsOfAPrefixThatTheyKept) {
+  apply_guest("pay", "app");
+  start_all();
+  create_topic("pay-eu-old", seconds(-90));
+  create_namespace("pay-eu");
+  world.run_for(seconds(3));
+  create_topic("pay-eu-new", seconds(600));
+  nodes.cluster("n", "demo").topics.erase("pay-eu-old");
+  apply_guest("pay-eu", "app");
+  ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
+  world.run_for(seconds(2));
+  EXPECT_TRUE(may_read("pay_app", "pay-eu-new"));
+  nodes.cluster("n", "demo").topics.clear();
+  EXPECT_TRUE(until([&] { return !may_read("pay_app", "pay-eu-new"); }, seconds(400)));
 }
 
 // Goal: a tenant keeps its topics also while it has no valid User.

@@ -163,7 +163,7 @@ io::Task<Proposal> propose_schema(const Sources* sources, JsonPtr resource,
     step = plan_subject(have, sources->clock.wall_ms());
   }
   out.plan = std::move(step.plan);
-  tenancy.add_record(!have.failures.empty(), out.plan);
+  tenancy.amend(!have.failures.empty(), out.plan);
   co_return out;
 }
 

@@ -139,7 +139,7 @@ io::Task<Proposal> propose_topic(const Sources* sources, JsonPtr resource,
   // part of a limit.
   out.plan = plan_topic(have, sources->clock.wall_ms(),
                         cluster ? std::optional(default_factor(*cluster, have)) : std::nullopt);
-  tenancy.add_record(!have.failures.empty(), out.plan);
+  tenancy.amend(!have.failures.empty(), out.plan);
   if (out.control && needs_granted_topics(have)) reserve_growth(out.plan, *out.control);
   co_return out;
 }

@@ -116,7 +116,7 @@ io::Task<Proposal> propose_user(const Sources* sources, JsonPtr resource,
   GuestHave guest{.tenants = tenancy.seen};
   add_rivals_and_neighbours(caches, have, guest);
   out.plan = plan_user(have, *sources->settings.issuer, sources->clock.wall_ms(), guest);
-  tenancy.add_record(!have.failures.empty(), out.plan);
+  tenancy.amend(!have.failures.empty(), out.plan);
   co_return out;
 }
 

@@ -64,7 +64,7 @@ class UserSweep {
     out_.is_complete = tenancy.error.empty();
     if (!tenancy.record) co_return;
     Plan plan;
-    tenancy.add_record(false, plan);
+    tenancy.amend(false, plan);
     const Outcome outcome = co_await actor_.carry_out(std::move(plan), cluster_, control_);
     out_.is_complete = outcome.changes > 0;
     out_.has_changed_grants = true;  // A request that failed may have been carried out.

@@ -158,6 +158,7 @@ def overlapping(world, namespace):
     with world.namespace("pay") as pay, world.namespace("pay-prod") as prod:
         world.topic(namespace, "demo", "pay-prod-cards", 1, 1)
         world.topic(namespace, "demo", "pay-eu-orders", 1, 1)
+        certainly_older = time.monotonic() + 62
         join(pay)
         expect(run_script(world, pay, READ, "pay-prod-cards", "pay-b"), "TOPIC_AUTHORIZATION_FAILED")
         join(prod)
@@ -165,9 +166,21 @@ def overlapping(world, namespace):
             expect(try_client(world, name, "app", topic), "written")
         expect(run_script(world, prod, READ, "pay-prod-cards", "pay-prod-a"), "was read")
         expect(run_script(world, pay, READ, "pay-eu-orders", "pay-prod-a"), "GROUP_AUTHORIZATION_FAILED")
+        time.sleep(max(0, certainly_older - time.monotonic()))
         with world.namespace("pay-eu") as late:
             join(late, "NotAllowed")
         expect(run_script(world, pay, READ, "pay-eu-orders", "pay-a"), "was read")
+        # Nobody gets a topic that came just before its namespace, until the Cluster's owner decides.
+        world.topic(namespace, "demo", "pay-us-cards", 1, 1)
+        with world.namespace("pay-us") as rival:
+            join(rival, "NotAllowed")
+            wait(world, namespace, "the older tenant is told",
+                 lambda: "around the same time" in world.api.get("User", "app", pay)["status"]["message"])
+            expect(run_script(world, pay, READ, "pay-us-cards", "pay-c"), "TOPIC_AUTHORIZATION_FAILED")
+            entries = [{"name": "*", "prefix": "{namespace}-"}, {"name": rival, "prefix": "pay-us-"}]
+            patch(world, namespace, {"security": {"userNamespaces": entries}})
+            join(rival)
+            expect(try_client(world, rival, "app", "pay-us-cards"), "written")
         # The topic stays private without its tenant's Users, also from a User that is new.
         for name in prod, pay:
             delete(world, "User", name, "app")

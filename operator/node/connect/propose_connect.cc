@@ -181,7 +181,7 @@ io::Task<Proposal> propose_connect(const Sources* sources, JsonPtr resource,
     co_return out;
   add_connect_objects(*sources, have);
   out.plan = plan_connect(have, sources->settings, sources->clock.wall_ms());
-  tenancy.add_record(!have.failures.empty(), out.plan);
+  tenancy.amend(!have.failures.empty(), out.plan);
   // Nothing was awaited since the topics were counted, so no two plans use one part of a limit.
   for (const Action& each : out.plan.actions) {
     if (const auto* create = std::get_if<CreateTopic>(&each); create && names.is_guest())

@@ -30,6 +30,10 @@ bool has_settled_name(const Json& resource) {
 constexpr base::WallMs kNamespaceDelayMs = 3'000;
 constexpr base::WallMs kSkewMs = 60'000;
 
+base::WallMs creation_time(const Json& object) {
+  return parse_timestamp(text_at(object, {"metadata", "creationTimestamp"})).value_or(0);
+}
+
 bool has_one_in(const std::vector<Json>& all, const std::string& ns) {
   return std::ranges::any_of(all, [&](const Json& each) { return meta_namespace(each) == ns; });
 }
@@ -48,6 +52,7 @@ class Admission {
     if (resource == nullptr || !has_settled_name(*resource)) co_await reserve();
     if (resource == nullptr) co_await release();
     if (resource != nullptr && !has_changed()) co_await record(resource);
+    for (const std::string& each : next_.recorded) next_.declined.erase(each);
     if (out_.error.empty() && has_changed()) {
       out_.error = "the records of the tenants have not been updated yet";
       out_.record = change_of_tenants(out_.seen, next_);
@@ -62,7 +67,8 @@ class Admission {
     const Tenants before = tenants();
     std::vector<std::string> unseen;
     for (const auto& [ns, name] : sources_.caches.namespace_cas.names()) {
-      if (before.lacks_record(ns) && !next_.reserved.contains(ns)) unseen.push_back(ns);
+      if (before.lacks_record(ns) && (!next_.reserved.contains(ns) || next_.declined.contains(ns)))
+        unseen.push_back(ns);
     }
     std::vector<Json> working = unseen.empty() ? std::vector<Json>() : resources();
     std::erase_if(working, [](const Json& each) { return !is_established(each); });
@@ -75,9 +81,29 @@ class Admission {
       const auto topics = co_await topics_of(known.wildcard_prefixes(ns));
       if (!topics) co_return;
       const Json newcomer = {{"metadata", {{"namespace", ns}}}};
-      if (!known.why_not_admitted(newcomer, working, *topics)) next_.reserved.insert(ns);
+      if (!known.why_not_admitted(newcomer, working, *topics)) {
+        next_.reserved.insert(ns);
+        next_.declined.erase(ns);
+      } else if (next_.declined.insert(ns).second &&
+                 out_.seen.reserved.contains(cluster_.name_space()) &&
+                 !known.why_not_admitted(newcomer, working, older_than(ns, *topics))) {
+        next_.reserved.insert(ns);  // The topics may have been meant for either namespace.
+      }
     }
     next_.reserved.insert(cluster_.name_space());
+  }
+
+  // Returns those of `topics` that certainly existed before the namespace.
+  std::set<std::string> older_than(const std::string& ns, std::set<std::string> topics) const {
+    const JsonPtr ca = ca_of(ns);
+    const base::WallMs before = (ca ? creation_time(*ca) : 0) - kSkewMs;
+    std::erase_if(topics,
+                  [&](const std::string& each) { return !control_.existed_before(each, before); });
+    return topics;
+  }
+
+  JsonPtr ca_of(const std::string& ns) const {
+    return sources_.caches.namespace_cas.find(ns, std::string(kNamespaceCas.only_name));
   }
 
   io::Task<void> record(const Json* resource) {
@@ -100,22 +126,24 @@ class Admission {
     const Tenants known = tenants();
     std::set<std::string> all = out_.seen.recorded;
     all.insert(out_.seen.reserved.begin(), out_.seen.reserved.end());
+    all.insert(out_.seen.declined.begin(), out_.seen.declined.end());
     all.erase(cluster_.name_space());
     for (const std::string& ns : all) {
-      if (sources_.listing_of(kNamespaceCas, ns) != Listing::kComplete ||
-          sources_.caches.namespace_cas.find(ns, std::string(kNamespaceCas.only_name)))
-        continue;
+      if (sources_.listing_of(kNamespaceCas, ns) != Listing::kComplete || ca_of(ns)) continue;
+      if (!next_.reserved.contains(ns)) next_.declined.erase(ns);
       const auto topics = co_await topics_of(known.wildcard_prefixes(ns));
       if (!topics) co_return;
       if (!topics->empty() || has_dependent_in(ns)) continue;
       next_.recorded.erase(ns);
       next_.reserved.erase(ns);
+      next_.declined.erase(ns);
     }
   }
 
   Tenants tenants() const { return {spec_, cluster_.name_space(), next_}; }
   bool has_changed() const {
-    return next_.recorded != out_.seen.recorded || next_.reserved != out_.seen.reserved;
+    return next_.recorded != out_.seen.recorded || next_.reserved != out_.seen.reserved ||
+           next_.declined != out_.seen.declined;
   }
 
   // The cache of the namespaces can be behind that of their resources.
@@ -170,7 +198,7 @@ bool keeps_records(const Caches& caches, const Json& cluster) {
 
 }  // namespace
 
-void Tenancy::add_record(bool has_failed, Plan& plan) const {
+void Tenancy::amend(bool has_failed, Plan& plan) const {
   if (is_early) plan = {.look_again = std::chrono::seconds(1)};
   if (!record) return;
   if (!has_failed) plan = {};
@@ -210,9 +238,7 @@ io::Task<Tenancy> observe_tenants_of_topic(const Sources* sources, JsonPtr clust
   if (meta_namespace(*topic) != meta_namespace(*cluster) || is_established(*topic) ||
       is_being_deleted(*topic) || !keeps_records(sources->caches, *cluster))
     co_return co_await observe_tenants(sources, cluster, topic);
-  const base::WallMs age =
-      sources->clock.wall_ms() -
-      parse_timestamp(text_at(*topic, {"metadata", "creationTimestamp"})).value_or(0);
+  const base::WallMs age = sources->clock.wall_ms() - creation_time(*topic);
   if (age > -kSkewMs && age < kNamespaceDelayMs)
     co_return Tenancy{.error = "a new namespace may own the topic", .is_early = true};
   Tenancy out = co_await observe_tenants(sources, cluster, nullptr);

@@ -17,8 +17,9 @@ struct Tenancy {
   std::optional<AlterUser> record;  // The records of the tenants have to change first.
   bool is_early = false;            // The plan has to wait for a moment.
 
-  // Adds `record` to a plan that was made with `error`. Only a failure is worth a status.
-  void add_record(bool has_failed, Plan& plan) const;
+  // Adds the wait or `record` to a plan that was made with `error`. Only a failure is worth a
+  // status.
+  void amend(bool has_failed, Plan& plan) const;
 };
 
 // Returns the grants of the Cluster's spec in force, without the recorded namespaces.

@@ -16,6 +16,7 @@ constexpr std::string_view kPlaceholder = "{namespace}";
 // An ACL's resource name is one of these and the namespace. They are stored, so never change them.
 constexpr std::string_view kRecordStart = "moldau.dev/tenants/";
 constexpr std::string_view kReservationStart = "moldau.dev/namespaces/";
+constexpr std::string_view kDeclineStart = "moldau.dev/declined/";
 constexpr std::string_view kConnectStart = "connect-";
 constexpr std::string_view kLeaderStart = "connect-cluster-";
 
@@ -102,6 +103,13 @@ std::string refusal_for(const std::string& owner, const std::string& prefix) {
          "spec.security.userNamespaces or spec.topicNamespaces.";
 }
 
+std::string dispute_about(const std::string& name_space, const std::string& prefix) {
+  return "No tenant may use the topics that start with \"" + prefix +
+         "\", because some were created around the same time as the namespace " + name_space +
+         ". Ask the Cluster's owner to give that namespace an entry of its own, with this prefix "
+         "if the topics are its own and otherwise with another.";
+}
+
 std::set<auth::Acl> acls_of(const TenantsSeen& tenants) {
   std::set<auth::Acl> out;
   const auto add = [&](std::string_view start, const std::string& name_space) {
@@ -113,6 +121,7 @@ std::set<auth::Acl> acls_of(const TenantsSeen& tenants) {
   };
   for (const std::string& each : tenants.recorded) add(kRecordStart, each);
   for (const std::string& each : tenants.reserved) add(kReservationStart, each);
+  for (const std::string& each : tenants.declined) add(kDeclineStart, each);
   return out;
 }
 
@@ -163,6 +172,8 @@ Json Tenants::grant(const Entries& entries, const std::string& name_space) const
       return is_named(each) || seen_.recorded.contains(each);
     });
     out[is_tenant ? "excluded" : "reserved"].push_back(at->first);
+    if (!is_tenant && seen_.declined.contains(*at->second.begin()))
+      out["dispute"] = dispute_about(*at->second.begin(), at->first);
   }
   return out;
 }
@@ -215,6 +226,8 @@ std::optional<std::string> Tenants::why_not_admitted(const Json& resource,
                                                      const std::set<std::string>& topics) const {
   const std::string name_space = text_at(resource, {"metadata", "namespace"});
   const std::string created = text_at(resource, {"metadata", "creationTimestamp"});
+  if (!topics.empty() && seen_.reserved.contains(name_space) && seen_.declined.contains(name_space))
+    return dispute_about(name_space, *wildcard_prefixes(name_space).begin());
   if (const auto owner = owner_among(topics, name_space))
     return refusal_for(*owner, *wildcard_prefixes(name_space).begin());
   for (const Json& other : others) {
@@ -323,6 +336,8 @@ TenantsSeen stored_tenants(const UserSeen& seen) {
       out.recorded.insert(each.name.substr(kRecordStart.size()));
     if (each.name.starts_with(kReservationStart))
       out.reserved.insert(each.name.substr(kReservationStart.size()));
+    if (each.name.starts_with(kDeclineStart))
+      out.declined.insert(each.name.substr(kDeclineStart.size()));
   }
   return out;
 }

@@ -3,10 +3,10 @@
 // topicNamespaces grants that prefix. This code is pure.
 //
 // An entry * stands for namespaces that the spec does not name. If its prefixes can overlap others,
-// the cluster stores two facts about each. A namespace is reserved when it is first seen, and then
-// owns the topics under its prefix. It is recorded before it gets any right, and then owns all
-// names there. Both last as long as the namespace or its topics
-// (docs/decisions/0026-user-markers.md).
+// the cluster stores three facts about each. A namespace is reserved when it is first seen, and
+// then owns the topics under its prefix. It is recorded before it gets any right, and then owns all
+// names there. Both last as long as the namespace or its topics. It is declined if topics or other
+// names under its prefix were in use at first (docs/decisions/0026-user-markers.md).
 #pragma once
 
 #include <map>
@@ -25,6 +25,8 @@ struct TenantsSeen {
   std::set<std::string> recorded;
   // The Cluster's own namespace is among them once all namespaces have been examined.
   std::set<std::string> reserved;
+  // A namespace that is also reserved is in dispute: nobody gets the topics under its prefix.
+  std::set<std::string> declined;
   // These namespaces get nothing, for the reason in the value.
   std::map<std::string, std::string> refused;
 };

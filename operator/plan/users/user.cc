@@ -144,6 +144,7 @@ class UserPlan {
     auto refusal = remove_ungranted(names, wanted_.acls);
     if (const std::string denied = deny_excluded(names, wanted_.acls); !denied.empty())
       remark_ += " Its ACLs leave out the prefixes of other namespaces, such as " + denied + ".";
+    if (grant.contains("dispute")) remark_ += " " + text_at(grant, {"dispute"});
     deny_topic_admin(TopicGrant::read(tenants.topic_grant(marker_.name_space)), wanted_.acls);
     for (const auto& [kind, share] :
          quota_shares(object_at(grant, {"quotas"}), have_.resource, guest_.neighbours)) {
