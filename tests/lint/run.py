@@ -4,7 +4,7 @@ usage: run.py [WORD] [--all]        only the checks whose name contains WORD
        run.py --compiling [--all]   only the checks that compile C++, which take minutes
        run.py --quick [--all]       all the others
 
-The slow checks leave out what has not changed since the last release, unless --all is given."""
+The slow checks leave out what has not changed since the commit PASSED, unless --all is given."""
 
 import functools
 import os
@@ -27,6 +27,8 @@ from result import Result  # noqa: E402
 from tree import ROOT, tracked  # noqa: E402
 
 SHOWN = 30
+# This commit has passed all checks in CI. A merge base would not do: there, origin/main is the commit under test.
+PASSED = "538e168"
 COMPILING = {"analysis": "analysis: its checks catch what they should", "clang": clang_tidy.NAME, "alone": alone.NAME}
 
 
@@ -131,10 +133,11 @@ def report(results):
 
 def main():
     word = next((word for word in sys.argv[1:] if word != "--all"), "")
-    # A merge base would not do: in CI, origin/main is the commit under test.
-    baseline = Baseline(ROOT, releases.LAST, everything="--all" in sys.argv)
+    everything = "--all" in sys.argv
+    commit = releases.LAST if everything else PASSED
+    baseline = Baseline(ROOT, commit, everything)
     if not baseline.commit:
-        print(f"Git lacks the last release, {releases.LAST}, so every file is checked. `git fetch --unshallow` gets it.")
+        print(f"Git lacks the commit {commit}, so every file is checked. `git fetch --unshallow` gets it.")
     sys.exit(report(results_of(word, ROOT, tracked(), baseline)))
 
 
