@@ -81,7 +81,9 @@ io::Task<void> Observer::look_up(ClusterHave& have) {
   const ClusterLookups wanted = cluster_lookups(have);
   co_await machines_.look_up(wanted, have);
   for (const std::string& each : wanted.secrets)
-    have.secrets[each] = co_await secrets_.read(ns, each);
+    have.secrets[each] =
+        co_await (wanted.uncached_secrets.contains(each) ? secrets_.read_now(ns, each)
+                                                         : secrets_.read(ns, each));
   if (!wanted.gateway_pods) co_return;
   // The Pods only explain a delay, so an error is ignored.
   ApiCall request{.verb = Verb::kList, .kind = &kPods, .ns = ns};

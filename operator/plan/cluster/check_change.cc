@@ -76,8 +76,9 @@ void check_listener_secrets(Draft& draft) {
     for (DraftNode* each : draft.live(Role::kBroker)) each->is_rejected = true;
     std::string needed;
     for (const std::string& key : keys) needed += (needed.empty() ? "" : " and ") + key;
+    draft.lacks_listener_secret = true;
     const Note note{reason::kSecretRefused,
-                    "No broker is restarted, because the Secret " + name +
+                    "No broker is restarted or evicted, because the Secret " + name +
                         ", which spec.listeners names, does not exist. Create it with " + needed +
                         "."};
     draft.degraded.push_back(note);

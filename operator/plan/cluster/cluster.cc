@@ -204,7 +204,10 @@ ClusterLookups cluster_lookups(const ClusterHave& have) {
       out.secrets.push_back(Names::tls(each.pod_name));
   }
   // The operator may not read these Secrets, but it learns whether they exist.
-  for (const auto& each : listener_secrets(*spec)) out.secrets.push_back(each.first);
+  for (const auto& each : listener_secrets(*spec)) {
+    out.secrets.push_back(each.first);
+    out.uncached_secrets.insert(each.first);
+  }
   add_gateway_lookups(have, *spec, out);
   return out;
 }

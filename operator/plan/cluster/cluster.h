@@ -51,7 +51,8 @@ std::vector<ControllerAddress> controller_addresses(const std::vector<Json>& obj
 // What is to be read for a plan beyond what is followed. Nothing, for most open clusters.
 struct ClusterLookups {
   std::vector<std::string> secrets;
-  std::string rack_label;  // of Nodes
+  std::set<std::string> uncached_secrets;  // A restart depends on whether these still exist.
+  std::string rack_label;                  // of Nodes
   // The brokers run on these Nodes. It is empty unless their racks or addresses are needed.
   std::set<std::string> nodes;
   std::vector<const Json*> stuck_volumes;  // The Pods of these bound PVCs cannot be scheduled.

@@ -10,6 +10,7 @@ namespace {
 
 // A budget cannot name a Pod, so it opens only if every broker may go.
 bool can_spare_broker(Draft& draft) {
+  if (draft.lacks_listener_secret) return false;
   const auto brokers = draft.live(Role::kBroker);
   const auto serves = [&](const DraftNode* each) { return is_serving(draft, *each); };
   if (!std::ranges::all_of(brokers, serves) || out_of_sync(draft) != nullptr) return false;

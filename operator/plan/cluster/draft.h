@@ -82,8 +82,9 @@ struct Draft {
   bool wants_reports = false;
   std::optional<Role> restarting;  // A Pod of this role is due, so the role's budget closes.
   bool looks_soon = false;         // Something will change with time, although nothing is reported.
-  std::string eviction_obstacle;   // This says why a healthy cluster allows no eviction.
-  Json rebalance;                  // This is status.rebalance, or null.
+  bool lacks_listener_secret = false;  // A broker that stops would not start again.
+  std::string eviction_obstacle;       // This says why a healthy cluster allows no eviction.
+  Json rebalance;                      // This is status.rebalance, or null.
   // These three are set only for a Cluster with a gateway. The note is why it does not match its
   // spec, which need not keep it from being ready.
   std::optional<Condition> gateway_ready;

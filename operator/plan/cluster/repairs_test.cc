@@ -154,7 +154,7 @@ TEST(Repairs, DrainIsThrottledAndReported) {
   EXPECT_THAT(world.restarted, ElementsAre("demo-broker-4"));
 }
 
-// Goal: a listener whose Secret is missing restarts no broker, until that Secret exists.
+// Goal: a listener whose Secret is missing lets no broker be restarted or evicted until it exists.
 TEST(Repairs, MissingSecretOfAListenerIsNamed) {
   World world = installed({{"security", Json::object()}});
   world.cluster["spec"]["listeners"] =
@@ -162,6 +162,7 @@ TEST(Repairs, MissingSecretOfAListenerIsNamed) {
   run(world);
   EXPECT_THAT(degraded(world), HasSubstr("the Secret own"));
   EXPECT_THAT(world.restarted, IsEmpty());
+  EXPECT_EQ((*world.at("PodDisruptionBudget/demo-brokers"))["spec"]["minAvailable"], 3);
   world.secrets["own"].refusal = "Moldau does not manage this Secret.";
   run(world);
   EXPECT_EQ(world.restarted.size(), 3U);
