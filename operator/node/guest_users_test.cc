@@ -33,6 +33,14 @@ class GuestUsers : public Users {
         parse_timestamp("2026-01-01T00:00:00Z").value() + 1'000 * after_namespaces.count();
     nodes.cluster("n", "demo").topics[name] = {base::timed_uuid(time, random), {{1}}};
   }
+  // Replaces the named entries of userNamespaces.
+  void name_namespaces(const std::map<std::string, std::string>& prefixes) {
+    Json& entries = cluster["security"]["userNamespaces"];
+    entries.erase(entries.begin() + 1, entries.end());
+    for (const auto& [ns, prefix] : prefixes) entries.push_back({{"name", ns}, {"prefix", prefix}});
+    apply_cluster("demo", cluster);
+    world.run_for(seconds(3));
+  }
   std::string message_of(const std::string& ns) const {
     return text_at(*server.find(kUsers, ns, "app"), {"status", "message"});
   }
@@ -194,24 +202,61 @@ TEST_F(GuestUsers, CannotReadATopicThatMayBeEithers) {
   for (const char* ns : {"pay-eu", "pay-uk"}) apply_guest(ns, "app");
   install();
   ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
-  world.run_for(seconds(2));
+  world.run_for(seconds(15));
   expect_quiet(seconds(20));
   EXPECT_FALSE(may_read("pay_app", "pay-eu-cards") || may_read("pay-eu_app", "pay-eu-cards"));
   EXPECT_FALSE(may_read("pay_app", "pay-us-cards") || may_read("pay-uk_app", "pay-uk-cards"));
   EXPECT_TRUE(may_read("pay_app", "pay-uk-cards"));
   for (const char* ns : {"pay", "pay-eu"})
     EXPECT_THAT(message_of(ns), HasSubstr("around the same time as the namespace pay-"));
-  cluster["security"]["userNamespaces"].push_back({{"name", "pay-eu"}, {"prefix", "pay-eu-"}});
-  cluster["security"]["userNamespaces"].push_back({{"name", "pay-us"}, {"prefix", "us."}});
-  apply_cluster("demo", cluster);
+  EXPECT_THAT(Json(server.events).dump(), HasSubstr("as the namespace pay-us."));
+  name_namespaces({{"pay-eu", "pay-eu-"}, {"pay-us", "us."}});
   ASSERT_TRUE(until_reason("pay-eu", "app", "Ready"));
   world.run_for(seconds(2));
   EXPECT_TRUE(may_read("pay-eu_app", "pay-eu-cards") && may_read("pay_app", "pay-us-cards"));
   EXPECT_FALSE(may_read("pay_app", "pay-eu-cards"));
 }
 
-// Goal: a tenant that has kept a prefix also keeps the topics that it creates there later. The
-// namespace gets the prefix within five minutes after the last of them is gone.
+// Goal: an entry with another prefix never hands a tenant's topics over: not while the entry * of
+// the other list still applies, and not when it is removed.
+TEST_F(GuestUsers, GetNoTopicsFromAnEntryWithAnotherPrefix) {
+  apply_guest("pay", "app");
+  start_all();
+  create_topic("pay-eu-orders");
+  create_namespace("pay-eu");
+  apply_guest("pay-eu", "app", {{"acls", {{"consume", {"pay-eu-*", "eu.*"}}}}});
+  const auto is_kept = [&] {
+    return may_read("pay_app", "pay-eu-orders") && !may_read("pay-eu_app", "pay-eu-orders");
+  };
+  cluster["topicNamespaces"] = Json::parse(R"([{"name": "pay-eu", "prefix": "eu."}])");
+  name_namespaces({});
+  EXPECT_TRUE(is_kept());
+  cluster["topicNamespaces"] = Json::parse(R"([{"name": "*", "prefix": "{namespace}."}])");
+  name_namespaces({{"pay-eu", "eu."}});
+  EXPECT_TRUE(is_kept() && may_read("pay-eu_app", "eu.orders"));
+  name_namespaces({});
+  EXPECT_TRUE(is_kept());
+}
+
+// Goal: topics stay private when their namespace gets another prefix, and when it is deleted with
+// its entry.
+TEST_F(GuestUsers, CannotReadWhatAnEntryLeavesBehind) {
+  apply_guest("pay", "app");
+  apply_guest("pay-eu", "app");
+  for (const char* ns : {"pay-eu", "hr"}) create_namespace(ns);
+  start_all();
+  name_namespaces({{"hr", "pay-hr-"}});
+  for (const char* name : {"pay-eu-cards", "pay-hr-salaries"}) create_topic(name);
+  server.remove(kConfigMaps, "hr", "kube-root-ca.crt");
+  name_namespaces({{"pay-eu", "eu."}});
+  world.run_for(seconds(320));
+  EXPECT_FALSE(may_read("pay_app", "pay-eu-cards") || may_read("pay_app", "pay-hr-salaries"));
+  nodes.cluster("n", "demo").topics.clear();
+  world.run_for(seconds(320));
+  EXPECT_TRUE(may_read("pay_app", "pay-eu-cards") && may_read("pay_app", "pay-hr-salaries"));
+}
+
+// Goal: a tenant that has kept a prefix also keeps the topics that it creates there later.
 TEST_F(GuestUsers, KeepLaterTopicsOfAPrefixThatTheyKept) {
   apply_guest("pay", "app");
   start_all();
@@ -224,8 +269,6 @@ TEST_F(GuestUsers, KeepLaterTopicsOfAPrefixThatTheyKept) {
   ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
   world.run_for(seconds(2));
   EXPECT_TRUE(may_read("pay_app", "pay-eu-new"));
-  nodes.cluster("n", "demo").topics.clear();
-  EXPECT_TRUE(until([&] { return !may_read("pay_app", "pay-eu-new"); }, seconds(400)));
 }
 
 // Goal: a tenant keeps its topics also while it has no valid User.

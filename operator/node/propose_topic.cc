@@ -28,10 +28,13 @@ void add_grant_and_rivals(const Caches& caches, const Json& cluster, const Tenan
     const JsonPtr saved = caches.config_maps.find(names.name_space(), names.saved_state());
     const Tenants tenants(spec_in_force(cluster, saved.get()).fields, names.name_space(), seen);
     have.grant = tenants.topic_grant(meta_namespace(have.resource));
+    const bool is_recorded =
+        seen.recorded.contains({meta_namespace(have.resource), text_at(have.grant, {"prefix"})});
     std::erase_if(all, [&](const JsonPtr& each) {
       const std::string ns = meta_namespace(*each);
-      return check_topic_name(*each, tenants.topic_grant(ns)).has_value() ||
-             (seen.recorded.contains(meta_namespace(have.resource)) && tenants.lacks_record(ns));
+      const Json grant = tenants.topic_grant(ns);
+      return check_topic_name(*each, grant).has_value() ||
+             (is_recorded && tenants.lacks_record(ns, grant));
     });
   }
   have.rivals = rivals_of(all, have.resource);

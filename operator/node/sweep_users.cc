@@ -62,11 +62,19 @@ class UserSweep {
   io::Task<void> update_tenants() {
     const Tenancy tenancy = co_await observe_tenants(&sources_, cluster_, nullptr);
     out_.is_complete = tenancy.error.empty();
-    if (!tenancy.record) co_return;
     Plan plan;
+    if (!tenancy.record) {
+      for (const PrefixClaim& each : tenancy.seen.declined) {
+        if (!tenancy.seen.is_disputed(each)) continue;
+        plan.actions.emplace_back(EmitEvent{EmitEvent::Type::kWarning, "PrefixDisputed",
+                                            "Reconcile", dispute_about(each), std::nullopt});
+      }
+      if (!plan.actions.empty()) co_await actor_.carry_out(std::move(plan), cluster_, nullptr);
+      co_return;
+    }
     tenancy.amend(false, plan);
-    const Outcome outcome = co_await actor_.carry_out(std::move(plan), cluster_, control_);
-    out_.is_complete = outcome.changes > 0;
+    co_await actor_.carry_out(std::move(plan), cluster_, control_);
+    out_.is_complete = false;        // The next sweep checks the result, and reports the disputes.
     out_.has_changed_grants = true;  // A request that failed may have been carried out.
   }
 

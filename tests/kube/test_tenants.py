@@ -181,6 +181,10 @@ def overlapping(world, namespace):
             patch(world, namespace, {"security": {"userNamespaces": entries}})
             join(rival)
             expect(try_client(world, rival, "app", "pay-us-cards"), "written")
+        # The topic that was handed over stays private without its namespace and its entry.
+        patch(world, namespace, {"security": {"userNamespaces": entries[:1]}})
+        world.await_settled(namespace, "demo")
+        expect(run_script(world, pay, READ, "pay-us-cards", "pay-c"), "TOPIC_AUTHORIZATION_FAILED")
         # The topic stays private without its tenant's Users, also from a User that is new.
         for name in prod, pay:
             delete(world, "User", name, "app")

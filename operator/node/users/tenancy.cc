@@ -1,6 +1,7 @@
 #include "operator/node/users/tenancy.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "operator/plan/names.h"
 #include "operator/plan/readiness.h"
 #include "operator/plan/status.h"
+#include "operator/plan/topics/topic.h"
 #include "operator/types/user.h"
 
 namespace kube {
@@ -49,48 +51,122 @@ class Admission {
 
   // `resource` is null if no resource of a tenant is being planned.
   io::Task<Tenancy> decide(const Json* resource) {
+    follow_named_entries();
     if (resource == nullptr || !has_settled_name(*resource)) co_await reserve();
     if (resource == nullptr) co_await release();
-    if (resource != nullptr && !has_changed()) co_await record(resource);
-    for (const std::string& each : next_.recorded) next_.declined.erase(each);
-    if (out_.error.empty() && has_changed()) {
+    if (resource != nullptr && next_ == out_.seen) co_await record(resource);
+    for (const PrefixClaim& each : next_.recorded) next_.declined.erase(each);
+    if (out_.error.empty() && next_ != out_.seen) {
       out_.error = "the records of the tenants have not been updated yet";
       out_.record = change_of_tenants(out_.seen, next_);
     }
+    out_.seen.refused = std::move(refused_);
     co_return out_;
   }
 
  private:
+  // A named entry is recorded, so that its topics stay private when it is removed. One with another
+  // prefix leaves the topics of a claim that never gave any right to the covering tenant.
+  void follow_named_entries() {
+    const Tenants known = tenants();
+    next_.recorded.merge(known.named_claims());
+    for (const PrefixClaim& each : out_.seen.reserved) {
+      if (!known.is_named(each.name_space) || known.is_granted(each) ||
+          next_.recorded.contains(each))
+        continue;
+      next_.reserved.erase(each);
+      next_.declined.insert(each);
+    }
+  }
+
   // A namespace owns its topics even without a resource, because anybody may create them. Only
   // resources that have had their rights can keep it from that, so a new User cannot.
   io::Task<void> reserve() {
     const Tenants before = tenants();
-    std::vector<std::string> unseen;
-    for (const auto& [ns, name] : sources_.caches.namespace_cas.names()) {
-      if (before.lacks_record(ns) && (!next_.reserved.contains(ns) || next_.declined.contains(ns)))
-        unseen.push_back(ns);
-    }
+    std::set<PrefixClaim> unseen;
+    for (const auto& [ns, name] : sources_.caches.namespace_cas.names())
+      unseen.merge(before.open_claims(ns));
+    std::erase_if(unseen, [&](const PrefixClaim& each) {
+      return next_.reserved.contains(each) && !next_.declined.contains(each);
+    });
     std::vector<Json> working = unseen.empty() ? std::vector<Json>() : resources();
     std::erase_if(working, [](const Json& each) { return !is_established(each); });
     for (const Json& each : working) {
-      if (before.lacks_record(meta_namespace(each))) next_.recorded.insert(meta_namespace(each));
-    }
-    const Tenants known = tenants();
-    for (const std::string& ns : unseen) {
-      if (next_.recorded.contains(ns)) continue;
-      const auto topics = co_await topics_of(known.wildcard_prefixes(ns));
-      if (!topics) co_return;
-      const Json newcomer = {{"metadata", {{"namespace", ns}}}};
-      if (!known.why_not_admitted(newcomer, working, *topics)) {
-        next_.reserved.insert(ns);
-        next_.declined.erase(ns);
-      } else if (next_.declined.insert(ns).second &&
-                 out_.seen.reserved.contains(cluster_.name_space()) &&
-                 !known.why_not_admitted(newcomer, working, older_than(ns, *topics))) {
-        next_.reserved.insert(ns);  // The topics may have been meant for either namespace.
+      for (const PrefixClaim& claim : before.open_claims(meta_namespace(each))) {
+        if (co_await has_used(&each, claim)) next_.recorded.insert(claim);
       }
     }
-    next_.reserved.insert(cluster_.name_space());
+    const Tenants known = tenants();
+    for (const PrefixClaim& claim : unseen) {
+      if (next_.recorded.contains(claim)) continue;
+      const auto topics = co_await topics_of(claim);
+      if (!topics) co_return;
+      if (!known.why_not_admitted(claim, "", working, *topics)) {
+        next_.reserved.insert(claim);
+        next_.declined.erase(claim);
+      } else if (next_.declined.insert(claim).second && next_.is_compared &&
+                 !known.why_not_admitted(claim, "", working,
+                                         older_than(claim.name_space, *topics))) {
+        next_.reserved.insert(claim);  // The topics may have been meant for either namespace.
+      }
+    }
+    next_.is_compared = true;
+  }
+
+  io::Task<void> record(const Json* resource) {
+    const Tenants known = tenants();
+    for (const PrefixClaim& claim : known.open_claims(meta_namespace(*resource))) {
+      if (!co_await has_used(resource, claim)) {
+        const auto topics = co_await topics_of(claim);
+        if (!topics) co_return;
+        const std::string created = text_at(*resource, {"metadata", "creationTimestamp"});
+        if (auto why = known.why_not_admitted(claim, created, resources(), *topics)) {
+          refused_[claim] = std::move(*why);
+          continue;
+        }
+      }
+      next_.recorded.insert(claim);
+    }
+  }
+
+  // Otherwise short-lived namespaces would add ACLs without end.
+  io::Task<void> release() {
+    const Tenants known = tenants();
+    const std::set<PrefixClaim> named = known.named_claims();
+    std::set<PrefixClaim> all;
+    for (const auto* claims : {&next_.recorded, &next_.reserved, &next_.declined})
+      all.insert(claims->begin(), claims->end());
+    for (const PrefixClaim& claim : all) {
+      const std::string& ns = claim.name_space;
+      const bool is_gone = sources_.listing_of(kNamespaceCas, ns) == Listing::kComplete &&
+                           !ca_of(ns) && !has_dependent_in(ns);
+      if (named.contains(claim) || (!is_gone && known.is_granted(claim))) continue;
+      if (next_.recorded.contains(claim) || next_.reserved.contains(claim)) {
+        const auto topics = co_await topics_of(claim);
+        if (!topics) co_return;
+        if (!topics->empty()) continue;
+      }
+      next_.recorded.erase(claim);
+      next_.reserved.erase(claim);
+      if (is_gone) next_.declined.erase(claim);
+    }
+  }
+
+  // Whether the resource has had rights under the prefix without a record, as under an earlier
+  // release. After the first comparison, it may also have worked under another prefix.
+  io::Task<bool> has_used(const Json* resource, PrefixClaim claim) {
+    if (!is_established(*resource) || !next_.is_compared) co_return is_established(*resource);
+    if (next_.declined.contains(claim)) co_return false;
+    if (find(*resource, {"status", "topicId"}) != nullptr)
+      co_return topic_name(*resource).starts_with(claim.prefix);
+    const std::string name = text_at(*resource, {"status", "username"});
+    if (name.empty()) co_return false;
+    const auto user = co_await control_.user(name);
+    if (!user) out_.error = user.error();
+    co_return user&& std::ranges::any_of(user->acls, [&](const auth::Acl& each) {
+      return each.permission == auth::Permission::kAllow &&
+             each.resource == auth::Resource::kTopic && each.name.starts_with(claim.prefix);
+    });
   }
 
   // Returns those of `topics` that certainly existed before the namespace.
@@ -106,45 +182,7 @@ class Admission {
     return sources_.caches.namespace_cas.find(ns, std::string(kNamespaceCas.only_name));
   }
 
-  io::Task<void> record(const Json* resource) {
-    const std::string ns = meta_namespace(*resource);
-    const Tenants known = tenants();
-    if (!known.lacks_record(ns)) co_return;
-    if (!is_established(*resource)) {
-      const auto topics = co_await topics_of(known.wildcard_prefixes(ns));
-      if (!topics) co_return;
-      if (auto why = known.why_not_admitted(*resource, resources(), *topics)) {
-        out_.seen.refused[ns] = std::move(*why);
-        co_return;
-      }
-    }
-    next_.recorded.insert(ns);
-  }
-
-  // Otherwise short-lived namespaces would add ACLs without end.
-  io::Task<void> release() {
-    const Tenants known = tenants();
-    std::set<std::string> all = out_.seen.recorded;
-    all.insert(out_.seen.reserved.begin(), out_.seen.reserved.end());
-    all.insert(out_.seen.declined.begin(), out_.seen.declined.end());
-    all.erase(cluster_.name_space());
-    for (const std::string& ns : all) {
-      if (sources_.listing_of(kNamespaceCas, ns) != Listing::kComplete || ca_of(ns)) continue;
-      if (!next_.reserved.contains(ns)) next_.declined.erase(ns);
-      const auto topics = co_await topics_of(known.wildcard_prefixes(ns));
-      if (!topics) co_return;
-      if (!topics->empty() || has_dependent_in(ns)) continue;
-      next_.recorded.erase(ns);
-      next_.reserved.erase(ns);
-      next_.declined.erase(ns);
-    }
-  }
-
   Tenants tenants() const { return {spec_, cluster_.name_space(), next_}; }
-  bool has_changed() const {
-    return next_.recorded != out_.seen.recorded || next_.reserved != out_.seen.reserved ||
-           next_.declined != out_.seen.declined;
-  }
 
   // The cache of the namespaces can be behind that of their resources.
   bool has_dependent_in(const std::string& ns) const {
@@ -167,16 +205,14 @@ class Admission {
   }
 
   // If the controllers do not answer, this sets the error and returns nothing.
-  io::Task<std::optional<std::set<std::string>>> topics_of(std::set<std::string> prefixes) {
-    std::set<std::string> topics;
-    for (const std::string& prefix : prefixes) {
-      const auto counts = co_await control_.partition_counts(prefix);
-      if (!counts) {
-        out_.error = counts.error();
-        co_return std::nullopt;
-      }
-      for (const auto& each : *counts) topics.insert(each.first);
+  io::Task<std::optional<std::set<std::string>>> topics_of(PrefixClaim claim) {
+    const auto counts = co_await control_.partition_counts(claim.prefix);
+    if (!counts) {
+      out_.error = counts.error();
+      co_return std::nullopt;
     }
+    std::set<std::string> topics;
+    for (const auto& each : *counts) topics.insert(each.first);
     co_return topics;
   }
 
@@ -185,6 +221,7 @@ class Admission {
   const Names& cluster_;
   const Json& spec_;
   TenantsSeen next_;
+  std::map<PrefixClaim, std::string> refused_;
   Tenancy out_;
 };
 

@@ -101,10 +101,6 @@ std::optional<Readiness> conflict_with_tenants(const ConnectHave& have) {
   tenants.erase(home);
   const Tenants grants = tenants_of_connect(have);
   const std::string own = text_at(have.resource, {"metadata", "namespace"});
-  // A namespace that was refused has no prefix. Only a tenant's Connect reads the records.
-  if (own != home)
-    std::erase_if(
-        tenants, [&](const std::string& each) { return each != "*" && grants.lacks_record(each); });
   // Namespaces with the same prefix, or with allowNested, are meant to share a tenant's topics.
   const auto is_shared = [&](const Json& entry, const std::string& prefix) {
     return own != home && (flag_at(entry, {"allowNested"}) ||
@@ -113,6 +109,8 @@ std::optional<Readiness> conflict_with_tenants(const ConnectHave& have) {
   };
   for (const std::string& tenant : tenants) {
     for (const Json& entry : {grants.user_grant(tenant), grants.topic_grant(tenant)}) {
+      // A namespace that was refused has no prefix. Only a tenant's Connect reads the records.
+      if (own != home && tenant != "*" && grants.lacks_record(tenant, entry)) continue;
       const TopicGrant grant = TopicGrant::read(entry);
       const std::string& prefix = grant.prefix;
       const auto covered = std::ranges::find_if(

@@ -13,10 +13,13 @@ namespace kube {
 namespace {
 
 constexpr std::string_view kPlaceholder = "{namespace}";
-// An ACL's resource name is one of these and the namespace. They are stored, so never change them.
-constexpr std::string_view kRecordStart = "moldau.dev/tenants/";
-constexpr std::string_view kReservationStart = "moldau.dev/namespaces/";
-constexpr std::string_view kDeclineStart = "moldau.dev/declined/";
+// An ACL's resource name is kCompared, or one of kStates followed by NAMESPACE/PREFIX. They are
+// stored, so never change them.
+constexpr std::string_view kCompared = "moldau.dev/tenants/compared";
+constexpr std::array<std::pair<std::string_view, std::set<PrefixClaim> TenantsSeen::*>, 3> kStates{
+    {{"moldau.dev/tenants/recorded/", &TenantsSeen::recorded},
+     {"moldau.dev/tenants/reserved/", &TenantsSeen::reserved},
+     {"moldau.dev/tenants/declined/", &TenantsSeen::declined}}};
 constexpr std::string_view kConnectStart = "connect-";
 constexpr std::string_view kLeaderStart = "connect-cluster-";
 
@@ -99,29 +102,25 @@ std::vector<UsedName> names_used(const Json& resource, const std::string& prefix
 
 std::string refusal_for(const std::string& owner, const std::string& prefix) {
   return "The namespace " + owner + " already uses names that start with \"" + prefix +
-         "\". Ask the Cluster's owner to give this namespace an entry of its own in "
-         "spec.security.userNamespaces or spec.topicNamespaces.";
-}
-
-std::string dispute_about(const std::string& name_space, const std::string& prefix) {
-  return "No tenant may use the topics that start with \"" + prefix +
-         "\", because some were created around the same time as the namespace " + name_space +
-         ". Ask the Cluster's owner to give that namespace an entry of its own, with this prefix "
-         "if the topics are its own and otherwise with another.";
+         "\". Ask the Cluster's owner to give this namespace an entry of its own in place of the "
+         "entry *, in "
+         "spec.security.userNamespaces and spec.topicNamespaces.";
 }
 
 std::set<auth::Acl> acls_of(const TenantsSeen& tenants) {
   std::set<auth::Acl> out;
-  const auto add = [&](std::string_view start, const std::string& name_space) {
+  const auto add = [&](std::string name) {
     out.insert({.principal = "User:" + std::string(kTenantsUser),
                 .resource = auth::Resource::kTransactionalId,
-                .name = std::string(start) + name_space,
+                .name = std::move(name),
                 .operation = auth::Operation::kDescribe,
                 .permission = auth::Permission::kDeny});
   };
-  for (const std::string& each : tenants.recorded) add(kRecordStart, each);
-  for (const std::string& each : tenants.reserved) add(kReservationStart, each);
-  for (const std::string& each : tenants.declined) add(kDeclineStart, each);
+  if (tenants.is_compared) add(std::string(kCompared));
+  for (const auto& [start, claims] : kStates) {
+    for (const PrefixClaim& each : tenants.*claims)
+      add(std::string(start) + each.name_space + "/" + each.prefix);
+  }
   return out;
 }
 
@@ -133,21 +132,25 @@ Tenants::Tenants(const Json& spec, std::string home, TenantsSeen seen)
     users_[text_at(each, {"name"})] = each;
   for (const Json& each : list_at(spec, {"topicNamespaces"}))
     topics_[text_at(each, {"name"})] = each;
-  std::set<std::string> known = seen_.recorded;
-  known.insert(seen_.reserved.begin(), seen_.reserved.end());
-  known.erase(home_);
   for (Entries* entries : {&users_, &topics_}) {
     entries->erase(home_);
-    for (const auto& each : *entries) known.insert(each.first);
-  }
-  for (const std::string& name : known) {
-    for (const Entries* entries : {&users_, &topics_}) {
-      const Json* entry = entry_for(*entries, name);
-      if (entry != nullptr && !(name == "*" && is_template(*entry)))
-        owners_[prefix_of(*entry, name)].insert(name);
+    for (const auto& [name, entry] : *entries) {
+      if (!is_template(entry)) owners_[prefix_of(entry, name)].insert(name);
     }
   }
+  for (const auto* claims : {&seen_.recorded, &seen_.reserved}) {
+    for (const PrefixClaim& each : *claims) owners_[each.prefix].insert(each.name_space);
+  }
   wildcard_overlap_ = find_wildcard_overlap();
+  if (keeps_records()) return;
+  // Without records, a namespace that one list names also owns what the other's entry * gives it.
+  for (const auto& [named, others] : {std::pair(&users_, &topics_), std::pair(&topics_, &users_)}) {
+    for (const auto& each : *named) {
+      const Json* entry = entry_for(*others, each.first);
+      if (entry != nullptr && each.first != "*")
+        owners_[prefix_of(*entry, each.first)].insert(each.first);
+    }
+  }
 }
 
 Json Tenants::grant(const Entries& entries, const std::string& name_space) const {
@@ -156,64 +159,85 @@ Json Tenants::grant(const Entries& entries, const std::string& name_space) const
   Json out = *entry;
   const std::string prefix = prefix_of(*entry, name_space);
   out["prefix"] = prefix;
-  if (const auto at = seen_.refused.find(name_space); at != seen_.refused.end())
+  if (const auto at = seen_.refused.find({name_space, prefix}); at != seen_.refused.end())
     out["refusal"] = at->second;
   if (!yields_to_others(*entry)) return out;
-  const auto is_own = [&](const std::string& other) {
-    return std::ranges::any_of(std::array{&users_, &topics_}, [&](const Entries* each) {
-      const Json* own = entry_for(*each, name_space);
-      return own != nullptr && prefix_of(*own, name_space) == other;
-    });
-  };
   for (auto at = owners_.upper_bound(prefix); at != owners_.end() && at->first.starts_with(prefix);
        ++at) {
-    if (is_own(at->first)) continue;
-    const bool is_tenant = std::ranges::any_of(at->second, [&](const std::string& each) {
-      return is_named(each) || seen_.recorded.contains(each);
-    });
-    out[is_tenant ? "excluded" : "reserved"].push_back(at->first);
-    if (!is_tenant && seen_.declined.contains(*at->second.begin()))
-      out["dispute"] = dispute_about(*at->second.begin(), at->first);
+    const auto& [inner, owners] = *at;
+    if (owners.contains(name_space) || is_granted({name_space, inner})) continue;
+    bool is_tenant = false;
+    for (const std::string& owner : owners) {
+      is_tenant = is_tenant || is_settled({owner, inner});
+      if (seen_.is_disputed({owner, inner}))
+        out["disputes"].push_back(dispute_about({owner, inner}));
+    }
+    out[is_tenant ? "excluded" : "reserved"].push_back(inner);
   }
   return out;
 }
 
-bool Tenants::lacks_record(const std::string& name_space) const {
-  return keeps_records() && name_space != home_ && !seen_.recorded.contains(name_space) &&
-         !is_named(name_space) && !wildcard_prefixes(name_space).empty();
+std::vector<const Json*> Tenants::entries_for(const PrefixClaim& claim) const {
+  std::vector<const Json*> out;
+  for (const Entries* entries : {&users_, &topics_}) {
+    const Json* entry = entry_for(*entries, claim.name_space);
+    if (entry != nullptr && prefix_of(*entry, claim.name_space) == claim.prefix)
+      out.push_back(entry);
+  }
+  return out;
 }
 
-std::set<std::string> Tenants::wildcard_prefixes(const std::string& name_space) const {
-  std::set<std::string> out;
+// A prefix that the Cluster's owner has spelled out needs no record.
+bool Tenants::is_settled(const PrefixClaim& claim) const {
+  return !keeps_records() || seen_.recorded.contains(claim) ||
+         std::ranges::any_of(entries_for(claim),
+                             [](const Json* each) { return !is_template(*each); });
+}
+
+bool Tenants::lacks_record(const std::string& name_space, const Json& grant) const {
+  return open_claims(name_space).contains({name_space, text_at(grant, {"prefix"})});
+}
+
+std::set<PrefixClaim> Tenants::open_claims(const std::string& name_space) const {
+  std::set<PrefixClaim> out;
   for (const Entries* entries : {&users_, &topics_}) {
     const Json* entry = entry_for(*entries, name_space);
-    if (entry != nullptr && is_template(*entry)) out.insert(prefix_of(*entry, name_space));
+    if (entry == nullptr || name_space == home_) continue;
+    PrefixClaim claim{name_space, prefix_of(*entry, name_space)};
+    if (!is_settled(claim)) out.insert(std::move(claim));
   }
   return out;
 }
 
-bool Tenants::covers(const std::string& outer, const std::string& inner) const {
-  if (outer == inner || outer == home_) return false;
-  for (const Json* entry : {entry_for(users_, outer), entry_for(topics_, outer)}) {
-    if (entry == nullptr || !yields_to_others(*entry)) continue;
-    for (const std::string& each : wildcard_prefixes(inner)) {
-      if (each.starts_with(prefix_of(*entry, outer))) return true;
+std::set<PrefixClaim> Tenants::named_claims() const {
+  std::set<PrefixClaim> out;
+  for (const Entries* entries : {&users_, &topics_}) {
+    for (const auto& [name, entry] : *entries) {
+      if (name != "*" && !prefix_of(entry, name).empty())
+        out.insert({name, prefix_of(entry, name)});
     }
   }
-  return false;
+  return out;
+}
+
+bool Tenants::covers(const PrefixClaim& outer, const PrefixClaim& inner) const {
+  const auto entries = entries_for(outer);
+  return outer.name_space != inner.name_space && inner.prefix.starts_with(outer.prefix) &&
+         (entries.empty() ||
+          std::ranges::any_of(entries, [](const Json* each) { return yields_to_others(*each); }));
 }
 
 // Before the first examination, a topic may be younger than the namespace that has its prefix.
 // Afterwards it is older, so it stays with its owner whatever Users that has at the moment.
 std::optional<std::string> Tenants::owner_among(const std::set<std::string>& topics,
-                                                const std::string& newcomer) const {
-  if (!seen_.reserved.contains(home_) || seen_.reserved.contains(newcomer)) return std::nullopt;
+                                                const PrefixClaim& claim) const {
+  if (!seen_.is_compared || seen_.reserved.contains(claim)) return std::nullopt;
   for (const std::string& topic : topics) {
     for (std::size_t size = topic.size(); size > 0; --size) {
       const auto at = owners_.find(topic.substr(0, size));
       if (at == owners_.end()) continue;
       for (const std::string& each : at->second) {
-        if (covers(each, newcomer)) return each;
+        if (covers({each, at->first}, claim)) return each;
       }
       break;
     }
@@ -221,37 +245,34 @@ std::optional<std::string> Tenants::owner_among(const std::set<std::string>& top
   return std::nullopt;
 }
 
-std::optional<std::string> Tenants::why_not_admitted(const Json& resource,
+std::optional<std::string> Tenants::why_not_admitted(const PrefixClaim& claim,
+                                                     const std::string& created,
                                                      const std::vector<Json>& others,
                                                      const std::set<std::string>& topics) const {
-  const std::string name_space = text_at(resource, {"metadata", "namespace"});
-  const std::string created = text_at(resource, {"metadata", "creationTimestamp"});
-  if (!topics.empty() && seen_.reserved.contains(name_space) && seen_.declined.contains(name_space))
-    return dispute_about(name_space, *wildcard_prefixes(name_space).begin());
-  if (const auto owner = owner_among(topics, name_space))
-    return refusal_for(*owner, *wildcard_prefixes(name_space).begin());
+  const std::string& prefix = claim.prefix;
+  if (!topics.empty() && seen_.is_disputed(claim)) return dispute_about(claim);
+  if (const auto owner = owner_among(topics, claim)) return refusal_for(*owner, prefix);
   for (const Json& other : others) {
     const std::string owner = text_at(other, {"metadata", "namespace"});
-    if (lacks_record(owner) ||
+    if (owner == claim.name_space ||
         (!created.empty() && text_at(other, {"metadata", "creationTimestamp"}) >= created))
       continue;
     const Json entry = grant(text_at(other, {"kind"}) == "Topic" ? topics_ : users_, owner);
+    if (lacks_record(owner, entry)) continue;
     // Kafka Connect derives some names from no tenant's prefix.
     const bool is_connect = find(other, {"metadata", "labels", label::kConnect}) != nullptr;
     if (!may_overlap_by_accident(entry) && !(is_connect && owner == home_)) continue;
     const TopicGrant theirs = TopicGrant::read(entry);
-    for (const std::string& prefix : wildcard_prefixes(name_space)) {
-      const auto is_taken = [&](const UsedName& used) {
-        const auto& [name, is_topic] = used;
-        if (!name.starts_with(prefix)) return false;
-        if (owner == home_) return name.starts_with(kConnectStart);
-        if (name.starts_with(kLeaderStart) && theirs.owns(name.substr(kLeaderStart.size()), false))
-          return true;
-        return prefix.starts_with(theirs.prefix) && theirs.owns(name, is_topic);
-      };
-      if (std::ranges::any_of(names_used(other, prefix, topics), is_taken))
-        return refusal_for(owner, prefix);
-    }
+    const auto is_taken = [&](const UsedName& used) {
+      const auto& [name, is_topic] = used;
+      if (!name.starts_with(prefix)) return false;
+      if (owner == home_) return name.starts_with(kConnectStart);
+      if (name.starts_with(kLeaderStart) && theirs.owns(name.substr(kLeaderStart.size()), false))
+        return true;
+      return prefix.starts_with(theirs.prefix) && theirs.owns(name, is_topic);
+    };
+    if (std::ranges::any_of(names_used(other, prefix, topics), is_taken))
+      return refusal_for(owner, prefix);
   }
   return std::nullopt;
 }
@@ -329,15 +350,25 @@ std::string Tenants::warning() const {
   return overlap + (overlap.empty() || limit.empty() ? "" : " ") + limit;
 }
 
+std::string dispute_about(const PrefixClaim& claim) {
+  return "No tenant may use the topics that start with \"" + claim.prefix +
+         "\", because some were created around the same time as the namespace " + claim.name_space +
+         ". The Cluster's owner decides with an entry for that namespace in place of the entry *, "
+         "even if it has been deleted: this prefix hands the topics over, and another one does "
+         "not.";
+}
+
 TenantsSeen stored_tenants(const UserSeen& seen) {
   TenantsSeen out;
   for (const auth::Acl& each : seen.acls) {
-    if (each.name.starts_with(kRecordStart))
-      out.recorded.insert(each.name.substr(kRecordStart.size()));
-    if (each.name.starts_with(kReservationStart))
-      out.reserved.insert(each.name.substr(kReservationStart.size()));
-    if (each.name.starts_with(kDeclineStart))
-      out.declined.insert(each.name.substr(kDeclineStart.size()));
+    out.is_compared = out.is_compared || each.name == kCompared;
+    for (const auto& [start, claims] : kStates) {
+      const std::size_t slash = each.name.find('/', start.size());
+      if (!each.name.starts_with(start) || slash == std::string::npos) continue;
+      (out.*claims)
+          .insert(
+              {each.name.substr(start.size(), slash - start.size()), each.name.substr(slash + 1)});
+    }
   }
   return out;
 }

@@ -3,10 +3,8 @@
 // topicNamespaces grants that prefix. This code is pure.
 //
 // An entry * stands for namespaces that the spec does not name. If its prefixes can overlap others,
-// the cluster stores three facts about each. A namespace is reserved when it is first seen, and
-// then owns the topics under its prefix. It is recorded before it gets any right, and then owns all
-// names there. Both last as long as the namespace or its topics. It is declined if topics or other
-// names under its prefix were in use at first (docs/decisions/0026-user-markers.md).
+// the cluster stores each namespace's claim to each prefix. A claim outlasts its entry and its
+// namespace while it has topics (docs/decisions/0026-user-markers.md).
 #pragma once
 
 #include <map>
@@ -20,15 +18,29 @@
 
 namespace kube {
 
+struct PrefixClaim {
+  std::string name_space;
+  std::string prefix;
+  friend auto operator<=>(const PrefixClaim&, const PrefixClaim&) = default;
+};
+
 // What was observed about the tenants for the plan of one resource.
 struct TenantsSeen {
-  std::set<std::string> recorded;
-  // The Cluster's own namespace is among them once all namespaces have been examined.
-  std::set<std::string> reserved;
-  // A namespace that is also reserved is in dispute: nobody gets the topics under its prefix.
-  std::set<std::string> declined;
-  // These namespaces get nothing, for the reason in the value.
-  std::map<std::string, std::string> refused;
+  // A claim is recorded before it gives any right. Its namespace then owns all names there.
+  std::set<PrefixClaim> recorded;
+  // A claim is reserved when its namespace is first seen, which then owns the topics there.
+  std::set<PrefixClaim> reserved;
+  // The prefix was in use when the claim was first seen. If the claim is also reserved, it is in
+  // dispute, and no tenant gets the topics there.
+  std::set<PrefixClaim> declined;
+  bool is_compared = false;  // All namespaces have been examined once.
+  // These claims give nothing, for the reason in the value. They are not stored.
+  std::map<PrefixClaim, std::string> refused;
+
+  bool is_disputed(const PrefixClaim& claim) const {
+    return reserved.contains(claim) && declined.contains(claim);
+  }
+  friend bool operator==(const TenantsSeen&, const TenantsSeen&) = default;
 };
 
 class Tenants {
@@ -42,15 +54,21 @@ class Tenants {
 
   // Whether the spec alone does not tell which prefixes lie within others.
   bool keeps_records() const { return !wildcard_overlap_.empty(); }
-  bool lacks_record(const std::string& name_space) const;
-  // Returns the prefixes that an entry * gives to the namespace.
-  std::set<std::string> wildcard_prefixes(const std::string& name_space) const;
-  // Whether `outer` has to yield a prefix that an entry * gives to `inner`, once that is recorded.
-  bool covers(const std::string& outer, const std::string& inner) const;
-  // Returns why the namespace of `resource` may not be reserved or recorded: it would take topics
-  // that another namespace owns, or names that an older User or Topic among `others` uses. `topics`
-  // are those that exist under its prefixes. A resource without a creation time is the youngest.
-  std::optional<std::string> why_not_admitted(const Json& resource, const std::vector<Json>& others,
+  // Whether the grant, which is one of the namespace's, is still waiting to be recorded.
+  bool lacks_record(const std::string& name_space, const Json& grant) const;
+  // Returns the claims that only an entry * gives to the namespace, and that are not recorded.
+  std::set<PrefixClaim> open_claims(const std::string& name_space) const;
+  // Returns the claims of the entries that name a namespace.
+  std::set<PrefixClaim> named_claims() const;
+  bool is_named(const std::string& name) const {
+    return users_.contains(name) || topics_.contains(name);
+  }
+  bool is_granted(const PrefixClaim& claim) const { return !entries_for(claim).empty(); }
+  // Returns why the claim may not be reserved or recorded: it would take topics that another
+  // namespace owns, or names that a User or Topic among `others` uses. Of those, only the ones from
+  // before `created` count, unless it is empty. `topics` are those that exist under the prefix.
+  std::optional<std::string> why_not_admitted(const PrefixClaim& claim, const std::string& created,
+                                              const std::vector<Json>& others,
                                               const std::set<std::string>& topics) const;
 
   // Returns a warning about the grants for the Cluster's status, or an empty text.
@@ -60,12 +78,13 @@ class Tenants {
   using Entries = std::map<std::string, Json>;  // The key is a namespace or *.
 
   Json grant(const Entries& entries, const std::string& name_space) const;
-  bool is_named(const std::string& name) const {
-    return users_.contains(name) || topics_.contains(name);
-  }
-  // Returns the namespace from which `newcomer` would take one of `topics`.
+  std::vector<const Json*> entries_for(const PrefixClaim& claim) const;
+  bool is_settled(const PrefixClaim& claim) const;
+  // Whether `outer` has to yield to `inner`, once that is recorded.
+  bool covers(const PrefixClaim& outer, const PrefixClaim& inner) const;
+  // Returns the namespace from which `claim` would take one of `topics`.
   std::optional<std::string> owner_among(const std::set<std::string>& topics,
-                                         const std::string& newcomer) const;
+                                         const PrefixClaim& claim) const;
   std::string find_overlap(const Json& entry, const Json& wildcard) const;
   std::string find_wildcard_overlap() const;
   std::string find_named_overlap() const;
@@ -79,7 +98,10 @@ class Tenants {
   std::string wildcard_overlap_;
 };
 
-// These translate between the namespaces and the ACLs of kTenantsUser.
+// Returns what the tenants and the Cluster's owner are told about a claim that is in dispute.
+std::string dispute_about(const PrefixClaim& claim);
+
+// These translate between the claims and the ACLs of kTenantsUser.
 TenantsSeen stored_tenants(const UserSeen& seen);
 AlterUser change_of_tenants(const TenantsSeen& from, const TenantsSeen& to);
 

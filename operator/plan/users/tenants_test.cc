@@ -13,7 +13,7 @@ namespace {
 using testing::HasSubstr;
 
 Tenants tenants_of(const std::string& users, const std::string& topics = "",
-                   std::set<std::string> recorded = {}) {
+                   std::set<PrefixClaim> recorded = {}) {
   return {Json::parse(R"({"security": {"userNamespaces": [)" + users +
                       R"(]}, "topicNamespaces": [)" + topics + "]}"),
           "kafka",
@@ -103,13 +103,12 @@ TEST(Tenants, WarnOfOverlapsAndOfLimitsThatUsersCanEvade) {
 // nobody out.
 TEST(Tenants, AdmitANamespaceUnlessItsNamesAreInUse) {
   const Tenants tenants = tenants_of(entry("*", "{namespace}-"), entry("pay", "pay-"));
-  const Json newcomer =
-      Json::parse(R"({"metadata": {"namespace": "pay-eu", "creationTimestamp": "2027"}})");
   Json other = Json::parse(R"({"kind": "User", "spec": {"clusterRef": {"name": "demo"}},
       "metadata": {"name": "a", "namespace": "pay", "creationTimestamp": "2026"}})");
   const auto admits = [&](const char* acls, const std::set<std::string>& topics) {
     other["spec"]["acls"] = Json::parse(acls);
-    return !tenants.why_not_admitted(newcomer, std::vector<Json>(1, other), topics);
+    return !tenants.why_not_admitted({"pay-eu", "pay-eu-"}, "2027", std::vector<Json>(1, other),
+                                     topics);
   };
   EXPECT_TRUE(admits(R"({"produce": ["pay-*"], "groups": ["pay-*"]})", {}));
   EXPECT_TRUE(admits(R"({"consume": ["pay-*"]})", {"pay-eu-orders"}));
@@ -127,15 +126,14 @@ TEST(Tenants, AdmitANamespaceUnlessItsNamesAreInUse) {
 
 // Goal: a namespace named connect does not get the groups and the leader IDs of older Connects.
 TEST(Tenants, KeepTheNamesOfConnectsFromANewNamespace) {
-  const Tenants tenants = tenants_of(entry("*", "{namespace}-"), "", {"pay"});
-  const Json newcomer =
-      Json::parse(R"({"metadata": {"namespace": "connect", "creationTimestamp": "2027"}})");
+  const Tenants tenants = tenants_of(entry("*", "{namespace}-"), "", {{"pay", "pay-"}});
   Json other = Json::parse(R"({"kind": "User", "spec": {"clusterRef": {"name": "demo"}}, "metadata":
       {"name": "a", "creationTimestamp": "2026", "labels": {"moldau.dev/connect": "cdc"}}})");
   const auto admits = [&](const char* ns, const char* group) {
     other["metadata"]["namespace"] = ns;
     other["spec"]["acls"]["groups"] = Json::array({group});
-    return !tenants.why_not_admitted(newcomer, std::vector<Json>(1, other), {});
+    return !tenants.why_not_admitted({"connect", "connect-"}, "2027", std::vector<Json>(1, other),
+                                     {});
   };
   EXPECT_FALSE(admits("kafka", "connect-*"));
   EXPECT_FALSE(admits("pay", "connect-cluster-pay-cdc"));

@@ -144,7 +144,10 @@ class UserPlan {
     auto refusal = remove_ungranted(names, wanted_.acls);
     if (const std::string denied = deny_excluded(names, wanted_.acls); !denied.empty())
       remark_ += " Its ACLs leave out the prefixes of other namespaces, such as " + denied + ".";
-    if (grant.contains("dispute")) remark_ += " " + text_at(grant, {"dispute"});
+    if (const Json& disputes = list_at(grant, {"disputes"}); !disputes.empty()) {
+      remark_ += " " + text_at(disputes[0], {});
+      if (disputes.size() > 1) remark_ += " The Cluster's Events name more such prefixes.";
+    }
     deny_topic_admin(TopicGrant::read(tenants.topic_grant(marker_.name_space)), wanted_.acls);
     for (const auto& [kind, share] :
          quota_shares(object_at(grant, {"quotas"}), have_.resource, guest_.neighbours)) {
