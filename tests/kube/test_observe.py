@@ -129,6 +129,9 @@ def observed(world, namespace):
              "sys.argv = ['load', 'demo-bootstrap:9092']; runpy.run_path('/opt/client/load.py', run_name='__main__')")
     world.client_pod(namespace, "load", "-c", start, command=["python3"])
     until("the load", 60, lambda: "under load" in world.api.log(namespace, "load"), explain=lambda: world.told(namespace))
+    # Reconciles fail while an earlier scenario's namespace is deleted, and here the alerts fire without their delays.
+    until("earlier namespaces are gone", 300,
+          lambda: all(each["status"]["phase"] == "Active" for each in world.api.list("Namespace")))
     with tempfile.TemporaryDirectory(prefix="moldau-kube-observe-") as folder:
         watched = Watched(world, namespace, folder)
         try:
