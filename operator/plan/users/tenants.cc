@@ -1,7 +1,6 @@
 #include "operator/plan/users/tenants.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "operator/plan/labels.h"
@@ -13,13 +12,6 @@ namespace kube {
 namespace {
 
 constexpr std::string_view kPlaceholder = "{namespace}";
-// An ACL's resource name is kCompared, or one of kStates followed by NAMESPACE/PREFIX. They are
-// stored, so never change them.
-constexpr std::string_view kCompared = "moldau.dev/tenants/compared";
-constexpr std::array<std::pair<std::string_view, std::set<PrefixClaim> TenantsSeen::*>, 3> kStates{
-    {{"moldau.dev/tenants/recorded/", &TenantsSeen::recorded},
-     {"moldau.dev/tenants/reserved/", &TenantsSeen::reserved},
-     {"moldau.dev/tenants/declined/", &TenantsSeen::declined}}};
 constexpr std::string_view kConnectStart = "connect-";
 constexpr std::string_view kLeaderStart = "connect-cluster-";
 
@@ -105,23 +97,6 @@ std::string refusal_for(const std::string& owner, const std::string& prefix) {
          "\". Ask the Cluster's owner to give this namespace an entry of its own in place of the "
          "entry *, in "
          "spec.security.userNamespaces and spec.topicNamespaces.";
-}
-
-std::set<auth::Acl> acls_of(const TenantsSeen& tenants) {
-  std::set<auth::Acl> out;
-  const auto add = [&](std::string name) {
-    out.insert({.principal = "User:" + std::string(kTenantsUser),
-                .resource = auth::Resource::kTransactionalId,
-                .name = std::move(name),
-                .operation = auth::Operation::kDescribe,
-                .permission = auth::Permission::kDeny});
-  };
-  if (tenants.is_compared) add(std::string(kCompared));
-  for (const auto& [start, claims] : kStates) {
-    for (const PrefixClaim& each : tenants.*claims)
-      add(std::string(start) + each.name_space + "/" + each.prefix);
-  }
-  return out;
 }
 
 }  // namespace
@@ -356,28 +331,6 @@ std::string dispute_about(const PrefixClaim& claim) {
          ". The Cluster's owner decides with an entry for that namespace in place of the entry *, "
          "even if it has been deleted: this prefix hands the topics over, and another one does "
          "not.";
-}
-
-TenantsSeen stored_tenants(const UserSeen& seen) {
-  TenantsSeen out;
-  for (const auth::Acl& each : seen.acls) {
-    out.is_compared = out.is_compared || each.name == kCompared;
-    for (const auto& [start, claims] : kStates) {
-      const std::size_t slash = each.name.find('/', start.size());
-      if (!each.name.starts_with(start) || slash == std::string::npos) continue;
-      (out.*claims)
-          .insert(
-              {each.name.substr(start.size(), slash - start.size()), each.name.substr(slash + 1)});
-    }
-  }
-  return out;
-}
-
-AlterUser change_of_tenants(const TenantsSeen& from, const TenantsSeen& to) {
-  AlterUser out{.user = std::string(kTenantsUser)};
-  out.from.acls = acls_of(from);
-  out.to.acls = acls_of(to);
-  return out;
 }
 
 }  // namespace kube

@@ -13,35 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "operator/plan/action.h"
+#include "operator/plan/users/tenant_records.h"
 #include "operator/types/json.h"
 
 namespace kube {
-
-struct PrefixClaim {
-  std::string name_space;
-  std::string prefix;
-  friend auto operator<=>(const PrefixClaim&, const PrefixClaim&) = default;
-};
-
-// What was observed about the tenants for the plan of one resource.
-struct TenantsSeen {
-  // A claim is recorded before it gives any right. Its namespace then owns all names there.
-  std::set<PrefixClaim> recorded;
-  // A claim is reserved when its namespace is first seen, which then owns the topics there.
-  std::set<PrefixClaim> reserved;
-  // The prefix was in use when the claim was first seen. If the claim is also reserved, it is in
-  // dispute, and no tenant gets the topics there.
-  std::set<PrefixClaim> declined;
-  bool is_compared = false;  // All namespaces have been examined once.
-  // These claims give nothing, for the reason in the value. They are not stored.
-  std::map<PrefixClaim, std::string> refused;
-
-  bool is_disputed(const PrefixClaim& claim) const {
-    return reserved.contains(claim) && declined.contains(claim);
-  }
-  friend bool operator==(const TenantsSeen&, const TenantsSeen&) = default;
-};
 
 class Tenants {
  public:
@@ -100,9 +75,5 @@ class Tenants {
 
 // Returns what the tenants and the Cluster's owner are told about a claim that is in dispute.
 std::string dispute_about(const PrefixClaim& claim);
-
-// These translate between the claims and the ACLs of kTenantsUser.
-TenantsSeen stored_tenants(const UserSeen& seen);
-AlterUser change_of_tenants(const TenantsSeen& from, const TenantsSeen& to);
 
 }  // namespace kube

@@ -1,0 +1,60 @@
+#include "operator/plan/users/tenant_records.h"
+
+#include <array>
+#include <utility>
+
+#include "operator/types/user.h"
+
+namespace kube {
+namespace {
+
+// An ACL's resource name is kCompared, or one of kStates followed by NAMESPACE/PREFIX. They are
+// stored, so never change them.
+constexpr std::string_view kCompared = "moldau.dev/tenants/compared";
+constexpr std::array<std::pair<std::string_view, std::set<PrefixClaim> TenantsSeen::*>, 3> kStates{
+    {{"moldau.dev/tenants/recorded/", &TenantsSeen::recorded},
+     {"moldau.dev/tenants/reserved/", &TenantsSeen::reserved},
+     {"moldau.dev/tenants/declined/", &TenantsSeen::declined}}};
+
+std::set<auth::Acl> acls_of(const TenantsSeen& tenants) {
+  std::set<auth::Acl> out;
+  const auto add = [&](std::string name) {
+    out.insert({.principal = "User:" + std::string(kTenantsUser),
+                .resource = auth::Resource::kTransactionalId,
+                .name = std::move(name),
+                .operation = auth::Operation::kDescribe,
+                .permission = auth::Permission::kDeny});
+  };
+  if (tenants.is_compared) add(std::string(kCompared));
+  for (const auto& [start, claims] : kStates) {
+    for (const PrefixClaim& each : tenants.*claims)
+      add(std::string(start) + each.name_space + "/" + each.prefix);
+  }
+  return out;
+}
+
+}  // namespace
+
+TenantsSeen stored_tenants(const UserSeen& seen) {
+  TenantsSeen out;
+  for (const auth::Acl& each : seen.acls) {
+    out.is_compared = out.is_compared || each.name == kCompared;
+    for (const auto& [start, claims] : kStates) {
+      const std::size_t slash = each.name.find('/', start.size());
+      if (!each.name.starts_with(start) || slash == std::string::npos) continue;
+      (out.*claims)
+          .insert(
+              {each.name.substr(start.size(), slash - start.size()), each.name.substr(slash + 1)});
+    }
+  }
+  return out;
+}
+
+AlterUser change_of_tenants(const TenantsSeen& from, const TenantsSeen& to) {
+  AlterUser out{.user = std::string(kTenantsUser)};
+  out.from.acls = acls_of(from);
+  out.to.acls = acls_of(to);
+  return out;
+}
+
+}  // namespace kube
