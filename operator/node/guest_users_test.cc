@@ -1,67 +1,10 @@
 // These tests run the whole operator with Users in other namespaces than their Cluster's.
-#include "common/base/timed_uuid.h"
-#include "operator/node/test_users.h"
+#include "operator/node/users/test_guests.h"
 
 namespace kube {
 namespace {
 
 using testing::HasSubstr;
-
-class GuestUsers : public Users {
- protected:
-  GuestUsers() {
-    cluster["security"]["userNamespaces"] =
-        Json::parse(R"([{"name": "*", "prefix": "{namespace}-"}])");
-  }
-  // Each User is younger than the one before.
-  void apply_guest(const std::string& ns, const std::string& name, Json spec = Json::object()) {
-    spec["clusterRef"] = {{"name", "demo"}, {"namespace", "n"}};
-    if (!spec.contains("acls")) spec["acls"] = {{"consume", {ns + "-*"}}, {"produce", {ns + "-*"}}};
-    server.create(kUsers, {{"metadata", {{"name", name}, {"namespace", ns}}}, {"spec", spec}});
-    server.change(kUsers, ns, name, [&](Json& user) {
-      user["metadata"]["creationTimestamp"] = timestamp(1'000 * ++created);
-    });
-  }
-  void create_namespace(const std::string& ns) {
-    server.create(kConfigMaps, {{"metadata", {{"name", "kube-root-ca.crt"}, {"namespace", ns}}}});
-  }
-  void create_topic(const char* name) { nodes.cluster("n", "demo").topics[name] = {{1, 1}, {{1}}}; }
-  // The test's API server gives all objects the same creation time.
-  void create_topic(const char* name, std::chrono::seconds after_namespaces) {
-    base::Random random(1);
-    const base::WallMs time =
-        parse_timestamp("2026-01-01T00:00:00Z").value() + 1'000 * after_namespaces.count();
-    nodes.cluster("n", "demo").topics[name] = {base::timed_uuid(time, random), {{1}}};
-  }
-  // Replaces the named entries of userNamespaces.
-  void name_namespaces(const std::map<std::string, std::string>& prefixes) {
-    Json& entries = cluster["security"]["userNamespaces"];
-    entries.erase(entries.begin() + 1, entries.end());
-    for (const auto& [ns, prefix] : prefixes) entries.push_back({{"name", ns}, {"prefix", prefix}});
-    apply_cluster("demo", cluster);
-    world.run_for(seconds(3));
-  }
-  std::string message_of(const std::string& ns) const {
-    return text_at(*server.find(kUsers, ns, "app"), {"status", "message"});
-  }
-  bool may_read(const std::string& user, const char* name,
-                auth::Resource resource = auth::Resource::kTopic) const {
-    const std::vector<auth::Acl> all(access.acls.begin(), access.acls.end());
-    const auth::Acl* rule =
-        auth::explain(all, {"User:" + user, "", resource, name, auth::Operation::kRead}).rule;
-    return rule != nullptr && rule->permission == auth::Permission::kAllow;
-  }
-  bool until_reason(const std::string& ns, const std::string& name, const char* reason) {
-    return until(
-        [&] {
-          return text_at(condition_of(*server.find(kUsers, ns, name), "Ready"), {"reason"}) ==
-                 reason;
-        },
-        seconds(5));
-  }
-
-  std::int64_t created = 0;
-};
 
 // Goal: a User that `kubectl replace` has made invalid, and has left without its finalizer, is
 // still kept out of a later tenant's prefix.
@@ -187,88 +130,6 @@ TEST_F(GuestUsers, CannotTakeNamesThatAreInUse) {
   ASSERT_TRUE(until([&] { return all_ready(); }, seconds(5)));
   EXPECT_TRUE(may_read("pay-eu_app", "pay-eu-orders"));
   EXPECT_FALSE(may_read("pay_app", "pay-eu-orders"));
-}
-
-// Goal: nobody reads a topic that came around the same time as its namespace, until the Cluster's
-// owner decides. Method: both appear while no operator runs.
-TEST_F(GuestUsers, CannotReadATopicThatMayBeEithers) {
-  apply_guest("pay", "app");
-  start_all();
-  uninstall();
-  create_topic("pay-eu-cards", seconds(600));
-  create_topic("pay-us-cards", seconds(-30));
-  create_topic("pay-uk-cards", seconds(-90));
-  for (const char* ns : {"pay-eu", "pay-us", "pay-uk"}) create_namespace(ns);
-  for (const char* ns : {"pay-eu", "pay-uk"}) apply_guest(ns, "app");
-  install();
-  ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
-  world.run_for(seconds(15));
-  expect_quiet(seconds(20));
-  EXPECT_FALSE(may_read("pay_app", "pay-eu-cards") || may_read("pay-eu_app", "pay-eu-cards"));
-  EXPECT_FALSE(may_read("pay_app", "pay-us-cards") || may_read("pay-uk_app", "pay-uk-cards"));
-  EXPECT_TRUE(may_read("pay_app", "pay-uk-cards"));
-  for (const char* ns : {"pay", "pay-eu"})
-    EXPECT_THAT(message_of(ns), HasSubstr("around the same time as the namespace pay-"));
-  EXPECT_THAT(Json(server.events).dump(), HasSubstr("as the namespace pay-us."));
-  name_namespaces({{"pay-eu", "pay-eu-"}, {"pay-us", "us."}});
-  ASSERT_TRUE(until_reason("pay-eu", "app", "Ready"));
-  world.run_for(seconds(2));
-  EXPECT_TRUE(may_read("pay-eu_app", "pay-eu-cards") && may_read("pay_app", "pay-us-cards"));
-  EXPECT_FALSE(may_read("pay_app", "pay-eu-cards"));
-}
-
-// Goal: an entry with another prefix never hands a tenant's topics over: not while the entry * of
-// the other list still applies, and not when it is removed.
-TEST_F(GuestUsers, GetNoTopicsFromAnEntryWithAnotherPrefix) {
-  apply_guest("pay", "app");
-  start_all();
-  create_topic("pay-eu-orders");
-  create_namespace("pay-eu");
-  apply_guest("pay-eu", "app", {{"acls", {{"consume", {"pay-eu-*", "eu.*"}}}}});
-  const auto is_kept = [&] {
-    return may_read("pay_app", "pay-eu-orders") && !may_read("pay-eu_app", "pay-eu-orders");
-  };
-  cluster["topicNamespaces"] = Json::parse(R"([{"name": "pay-eu", "prefix": "eu."}])");
-  name_namespaces({});
-  EXPECT_TRUE(is_kept());
-  cluster["topicNamespaces"] = Json::parse(R"([{"name": "*", "prefix": "{namespace}."}])");
-  name_namespaces({{"pay-eu", "eu."}});
-  EXPECT_TRUE(is_kept() && may_read("pay-eu_app", "eu.orders"));
-  name_namespaces({});
-  EXPECT_TRUE(is_kept());
-}
-
-// Goal: topics stay private when their namespace gets another prefix, and when it is deleted with
-// its entry.
-TEST_F(GuestUsers, CannotReadWhatAnEntryLeavesBehind) {
-  apply_guest("pay", "app");
-  apply_guest("pay-eu", "app");
-  for (const char* ns : {"pay-eu", "hr"}) create_namespace(ns);
-  start_all();
-  name_namespaces({{"hr", "pay-hr-"}});
-  for (const char* name : {"pay-eu-cards", "pay-hr-salaries"}) create_topic(name);
-  server.remove(kConfigMaps, "hr", "kube-root-ca.crt");
-  name_namespaces({{"pay-eu", "eu."}});
-  world.run_for(seconds(320));
-  EXPECT_FALSE(may_read("pay_app", "pay-eu-cards") || may_read("pay_app", "pay-hr-salaries"));
-  nodes.cluster("n", "demo").topics.clear();
-  world.run_for(seconds(320));
-  EXPECT_TRUE(may_read("pay_app", "pay-eu-cards") && may_read("pay_app", "pay-hr-salaries"));
-}
-
-// Goal: a tenant that has kept a prefix also keeps the topics that it creates there later.
-TEST_F(GuestUsers, KeepLaterTopicsOfAPrefixThatTheyKept) {
-  apply_guest("pay", "app");
-  start_all();
-  create_topic("pay-eu-old", seconds(-90));
-  create_namespace("pay-eu");
-  world.run_for(seconds(3));
-  create_topic("pay-eu-new", seconds(600));
-  nodes.cluster("n", "demo").topics.erase("pay-eu-old");
-  apply_guest("pay-eu", "app");
-  ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
-  world.run_for(seconds(2));
-  EXPECT_TRUE(may_read("pay_app", "pay-eu-new"));
 }
 
 // Goal: a tenant keeps its topics also while it has no valid User.
