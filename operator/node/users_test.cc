@@ -123,6 +123,27 @@ TEST_F(Users, WaitForTheirClusterAndFollowTheIssuer) {
   EXPECT_THAT(secret("shop")["client.properties"], HasSubstr("second CA"));
 }
 
+// Goal: no broker is restarted just after the Secret of its listener was deleted, although the
+// operator has read that Secret a moment before.
+TEST_F(Users, KeepTheirBrokerWhenAListenersSecretGoes) {
+  server.create(kSecrets, {{"metadata", {{"name", "issued"}, {"namespace", "n"}}}});
+  cluster["listeners"][0]["certificate"] = {{"secretName", "issued"}};
+  start_all();
+  const std::string uid = meta_uid(*server.find(kPods, "n", "demo-broker-1"));
+  const auto annotate = [&](const char* key) {
+    server.change(kPods, "n", "demo-broker-1",
+                  [&](Json& pod) { pod["metadata"]["annotations"][key] = "true"; });
+  };
+  world.run_for(seconds(60));
+  annotate("example.com/seen");
+  world.run_for(seconds(1));
+  server.remove(kSecrets, "n", "issued");
+  annotate(annotation::kRestart);
+  world.run_for(seconds(20));
+  EXPECT_EQ(meta_uid(*server.find(kPods, "n", "demo-broker-1")), uid);
+  EXPECT_THAT(why(), HasSubstr("the Secret issued"));
+}
+
 // Goal: the templates of a User and of the Cluster reach their Secrets.
 TEST_F(Users, GetLabelsOnTheirSecrets) {
   const Json wanted = {{"labels", {{"team", "shop"}}}};
