@@ -196,7 +196,9 @@ void Controller::Core::serve_movement() {
     return cluster::acknowledge_losses(request, *state_.head());
   });
   serve_method(proto::methods::kDescribeTopics, [this](const auto& request) {
-    return cluster::describe_topics(request, *state_.head());
+    auto decision = cluster::describe_topics(request, *state_.head());
+    decision.reply.set_now_ms(seams_.clock.wall_ms());
+    return decision;
   });
   serve_method(proto::methods::kDescribeCluster, [this](const auto& request) {
     auto decision = cluster::describe_cluster(request, *state_.head());

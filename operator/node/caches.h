@@ -36,7 +36,7 @@ struct Caches {
   Store ingresses;
   Store service_accounts;
   Store workers;        // These Pods are indexed under the cluster_index() of their Connect.
-  Store namespace_cas;  // It is empty until the prefixes of a Cluster's tenants can overlap.
+  Store namespace_cas;  // It is empty until the grants of a Cluster can depend on records.
 
   Store& of(Sort sort) { return resources[static_cast<std::size_t>(sort)]; }
   const Store& of(Sort sort) const { return resources[static_cast<std::size_t>(sort)]; }

@@ -33,9 +33,9 @@ io::Task<std::expected<Control::PartitionCounts, std::string>> Control::partitio
   co_return out;
 }
 
-bool Control::existed_before(const std::string& topic, base::WallMs time) const {
+bool Control::is_older(const std::string& topic, base::WallMs age) const {
   const auto at = listed_.find(topic);
-  return at != listed_.end() && (!at->second.created || *at->second.created < time);
+  return at != listed_.end() && (!at->second.age || *at->second.age > age);
 }
 
 void Control::reserve(const std::string& topic, std::int32_t partitions) {
@@ -54,7 +54,9 @@ void Control::send_listing(Waiting<std::monostate, ControlResult> waiting, const
         if (!reply) return fail_all(waiting, reply.error());
         for (const auto& each : reply->topics()) {
           if (each.internal()) continue;
-          listed[each.name()] = {each.partitions_size(), base::time_of(uuid_of(each.topic_id()))};
+          const auto age = [&](base::WallMs created) { return reply->now_ms() - created; };
+          listed[each.name()] = {each.partitions_size(),
+                                 base::time_of(uuid_of(each.topic_id())).transform(age)};
         }
         if (reply->has_more() && !reply->topics().empty()) {
           const std::string& last = reply->topics().rbegin()->name();

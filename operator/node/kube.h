@@ -58,7 +58,7 @@ inline constexpr Kind kVolumeClaims{"", "v1", "persistentvolumeclaims", "Persist
 inline constexpr Kind kServices{"", "v1", "services", "Service"};
 inline constexpr Kind kConfigMaps{"", "v1", "configmaps", "ConfigMap"};
 // Kubernetes publishes this ConfigMap in every namespace. It shows which namespaces exist to an
-// operator that has no permission for the Namespaces themselves.
+// operator that may not list the Namespaces themselves.
 inline constexpr Kind kNamespaceCas{"", "v1", "configmaps", "ConfigMap", true, "kube-root-ca.crt"};
 inline constexpr Kind kDisruptionBudgets{"policy", "v1", "poddisruptionbudgets",
                                          "PodDisruptionBudget"};
@@ -67,6 +67,7 @@ inline constexpr Kind kEvents{"events.k8s.io", "v1", "events", "Event"};
 inline constexpr Kind kStorageClasses{"storage.k8s.io", "v1", "storageclasses", "StorageClass",
                                       false};
 inline constexpr Kind kVolumes{"", "v1", "persistentvolumes", "PersistentVolume", false};
+inline constexpr Kind kNamespaces{"", "v1", "namespaces", "Namespace", false};
 inline constexpr Kind kNodes{"", "v1", "nodes", "Node", false};
 
 // Null when the operator does not deal with such a kind.

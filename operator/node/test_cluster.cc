@@ -144,6 +144,7 @@ struct TestAdmin {
     }
   }
   void operator()(const proto::DescribeTopicsRequest& in, proto::DescribeTopicsReply& out) {
+    out.set_now_ms(self.now_ms);
     std::vector<std::string> names(in.names().begin(), in.names().end());
     for (const auto& [name, topic] : self.topics) {
       if (in.all()) names.push_back(name);

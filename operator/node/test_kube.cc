@@ -7,6 +7,8 @@
 namespace kube {
 namespace {
 
+constexpr const char* kCreationTime = "2026-01-01T00:00:00Z";
+
 std::unexpected<ApiError> refused(int status, std::string reason, std::string message) {
   return std::unexpected(ApiError{status, std::move(reason), std::move(message)});
 }
@@ -148,7 +150,7 @@ Json TestServer::make(const Kind& kind, const std::string& ns, Json object) {
     head["name"] = head.value("generateName", "") + std::to_string(last_uid_ + 1);
   }
   head["uid"] = "uid-" + std::to_string(++last_uid_);
-  head["creationTimestamp"] = "2026-01-01T00:00:00Z";
+  head["creationTimestamp"] = kCreationTime;
   head["generation"] = 1;
   object["apiVersion"] = kind.api_version();
   object["kind"] = kind.name;
@@ -184,7 +186,13 @@ ApiResult<Json> TestServer::post(const ApiCall& call) {
   }
   const Name name{call.ns, meta_name(call.body)};
   if (objects(*call.kind).contains(name)) return refused(409, "AlreadyExists", name.second);
-  if (call.verb == Verb::kTry) return call.body;
+  if (call.verb == Verb::kTry) {
+    if (call.kind == &kConfigMaps && config_map_dry_runs != 0)
+      return refused(config_map_dry_runs, "", "refused");
+    Json tried = call.body;
+    tried["metadata"]["creationTimestamp"] = kCreationTime;
+    return tried;
+  }
   Json object = make(*call.kind, call.ns, call.body);
   const Name given{call.ns, meta_name(object)};
   return store(*call.kind, given, std::move(object));

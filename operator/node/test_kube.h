@@ -45,6 +45,7 @@ class TestServer {
   // Called before a write is carried out; an answer refuses it.
   std::function<std::optional<ApiError>(const ApiCall&)> refuse;
   std::map<std::string, int> unlistable;  // A list of such a plural fails with this status.
+  int config_map_dry_runs = 0;            // They fail with this status, unless it is 0.
   // Validation and admission of a new Pod, in a dry run too; an answer rejects it.
   std::function<std::optional<ApiError>(const Json&)> reject_pod;
 

@@ -191,6 +191,11 @@ def overlapping(world, namespace):
         join(pay)
         expect(run_script(world, pay, READ, "pay-prod-cards", "pay-b"), "TOPIC_AUTHORIZATION_FAILED")
         join(prod)
+        # It also stays private without the entry * that gave it to its tenant.
+        patch(world, namespace, {"security": {"userNamespaces": [{"name": pay, "prefix": "{namespace}-"}]}})
+        await_reason(world, "User", prod, "app", "NotAllowed")
+        world.await_settled(namespace, "demo")
+        expect(run_script(world, pay, READ, "pay-prod-cards", "pay-b"), "TOPIC_AUTHORIZATION_FAILED")
 
 
 def caps(world, namespace):

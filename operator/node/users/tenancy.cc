@@ -1,6 +1,7 @@
 #include "operator/node/users/tenancy.h"
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <set>
 #include <utility>
@@ -10,7 +11,6 @@
 #include "operator/plan/readiness.h"
 #include "operator/plan/status.h"
 #include "operator/plan/topics/topic.h"
-#include "operator/types/user.h"
 
 namespace kube {
 namespace {
@@ -34,6 +34,17 @@ constexpr base::WallMs kSkewMs = 60'000;
 
 base::WallMs creation_time(const Json& object) {
   return parse_timestamp(text_at(object, {"metadata", "creationTimestamp"})).value_or(0);
+}
+
+// The API server's clock can differ from all others, so a dry run asks for its time.
+io::Task<ApiResult<base::WallMs>> age_of_namespace(Api* api, const Names* cluster, std::string ns) {
+  const auto found = co_await get(*api, kNamespaces, "", std::move(ns));
+  if (!found) co_return std::unexpected(found.error());
+  ApiCall request{.verb = Verb::kTry, .kind = &kConfigMaps, .ns = cluster->name_space()};
+  request.body = cluster->object("v1", "ConfigMap", cluster->saved_state() + "-dry-run");
+  const auto now = co_await call(*api, std::move(request));
+  if (!now) co_return std::unexpected(now.error());
+  co_return creation_time(*now) - creation_time(*found);
 }
 
 bool has_one_in(const std::vector<Json>& all, const std::string& ns) {
@@ -104,10 +115,10 @@ class Admission {
       if (!known.why_not_admitted(claim, "", working, *topics)) {
         next_.reserved.insert(claim);
         next_.declined.erase(claim);
-      } else if (next_.declined.insert(claim).second && next_.is_compared &&
-                 !known.why_not_admitted(claim, "", working,
-                                         older_than(claim.name_space, *topics))) {
-        next_.reserved.insert(claim);  // The topics may have been meant for either namespace.
+      } else if (next_.declined.insert(claim).second && next_.is_compared) {
+        const auto older = co_await older_than(claim.name_space, *topics);
+        // Younger topics may have been meant for either namespace.
+        if (!known.why_not_admitted(claim, "", working, older)) next_.reserved.insert(claim);
       }
     }
     next_.is_compared = true;
@@ -170,12 +181,17 @@ class Admission {
   }
 
   // Returns those of `topics` that certainly existed before the namespace.
-  std::set<std::string> older_than(const std::string& ns, std::set<std::string> topics) const {
-    const JsonPtr ca = ca_of(ns);
-    const base::WallMs before = (ca ? creation_time(*ca) : 0) - kSkewMs;
-    std::erase_if(topics,
-                  [&](const std::string& each) { return !control_.existed_before(each, before); });
-    return topics;
+  io::Task<std::set<std::string>> older_than(std::string ns, std::set<std::string> topics) {
+    const auto age = co_await age_of_namespace(&sources_.api, &cluster_, ns);
+    if (!age && age.error().is_transient()) {
+      out_.error = "cannot read the namespace " + ns + ": " + age.error().to_string();
+    } else if (!age) {
+      sources_.diag.warn("users", "cannot tell whether topics are older than a new namespace",
+                         {{"namespace", ns}, {"error", age.error().to_string()}});
+    }
+    const base::WallMs least = age ? *age + kSkewMs : std::numeric_limits<base::WallMs>::max();
+    std::erase_if(topics, [&](const std::string& each) { return !control_.is_older(each, least); });
+    co_return topics;
   }
 
   JsonPtr ca_of(const std::string& ns) const {
@@ -226,11 +242,10 @@ class Admission {
 };
 
 // Without security, every client can do everything anyway.
-bool keeps_records(const Caches& caches, const Json& cluster) {
+bool is_unsecured(const Caches& caches, const Json& cluster) {
   const Names names(cluster);
   const JsonPtr saved = caches.config_maps.find(names.name_space(), names.saved_state());
-  return !(saved && SavedState::read(*saved).phase == SecurityPhase::kUnsecured) &&
-         tenants_of(caches, cluster).keeps_records();
+  return saved && SavedState::read(*saved).phase == SecurityPhase::kUnsecured;
 }
 
 }  // namespace
@@ -252,14 +267,17 @@ io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonP
   const Names names(*cluster);
   const std::string& home = names.name_space();
   const std::string ns = resource ? meta_namespace(*resource) : home;
-  if ((resource && ns == home) || !keeps_records(sources->caches, *cluster)) co_return Tenancy();
-  if (sources->listing_of(kNamespaceCas, ns) != Listing::kComplete)
-    co_return Tenancy{.error = "the operator has not listed the namespaces yet"};
+  if ((resource && ns == home) || is_unsecured(sources->caches, *cluster)) co_return Tenancy();
+  const Tenants granted = tenants_of(sources->caches, *cluster);
+  if (!granted.depends_on_records()) co_return Tenancy();
   const auto control = sources->observer.control(home, names.cluster());
   if (!control) co_return Tenancy{.error = sources->observer.why_no_control(home, names.cluster())};
-  const auto records = co_await control->user(std::string(kTenantsUser));
+  const auto records = co_await control->tenant_records(!granted.can_overlap());
   if (!records) co_return Tenancy{.error = records.error()};
   const TenantsSeen stored = stored_tenants(*records);
+  if (!granted.can_overlap() && !stored.is_compared) co_return Tenancy();
+  if (sources->listing_of(kNamespaceCas, ns) != Listing::kComplete)
+    co_return Tenancy{.error = "the operator has not listed the namespaces yet"};
   const JsonPtr saved = sources->caches.config_maps.find(home, names.saved_state());
   const Json spec = spec_in_force(*cluster, saved.get()).fields;
   Admission first(*sources, *control, names, spec, stored);
@@ -273,7 +291,8 @@ io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonP
 
 io::Task<Tenancy> observe_tenants_of_topic(const Sources* sources, JsonPtr cluster, JsonPtr topic) {
   if (meta_namespace(*topic) != meta_namespace(*cluster) || is_established(*topic) ||
-      is_being_deleted(*topic) || !keeps_records(sources->caches, *cluster))
+      is_being_deleted(*topic) || is_unsecured(sources->caches, *cluster) ||
+      !tenants_of(sources->caches, *cluster).can_overlap())
     co_return co_await observe_tenants(sources, cluster, topic);
   const base::WallMs age = sources->clock.wall_ms() - creation_time(*topic);
   if (age > -kSkewMs && age < kNamespaceDelayMs)

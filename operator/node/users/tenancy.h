@@ -25,8 +25,8 @@ struct Tenancy {
 // Returns the grants of the Cluster's spec in force, without the recorded namespaces.
 Tenants tenants_of(const Caches& caches, const Json& cluster);
 
-// It asks the controllers only if the Cluster's prefixes can overlap. Without a `resource`, it also
-// releases the namespaces that are gone.
+// It asks the controllers only if a grant can depend on their records. Without a `resource`, it
+// also releases the namespaces that are gone.
 io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonPtr resource);
 // A new Topic in the Cluster's own namespace waits until a namespace that was created with it has
 // its prefix.

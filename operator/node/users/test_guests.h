@@ -21,16 +21,24 @@ class GuestUsers : public Users {
       user["metadata"]["creationTimestamp"] = timestamp(1'000 * ++created);
     });
   }
-  void create_namespace(const std::string& ns) {
+  // The test's API server has a clock that stands still.
+  void create_namespace(const std::string& ns, std::chrono::seconds age = {}) {
+    server.create(kNamespaces, {{"metadata", {{"name", ns}}}});
+    server.change(kNamespaces, "", ns, [&](Json& object) {
+      object["metadata"]["creationTimestamp"] =
+          timestamp(parse_timestamp(text_at(object, {"metadata", "creationTimestamp"})).value() -
+                    1'000 * age.count());
+    });
     server.create(kConfigMaps, {{"metadata", {{"name", "kube-root-ca.crt"}, {"namespace", ns}}}});
   }
   void create_topic(const char* name) { nodes.cluster("n", "demo").topics[name] = {{1, 1}, {{1}}}; }
-  // The test's API server gives all objects the same creation time.
-  void create_topic(const char* name, std::chrono::seconds after_namespaces) {
+  // The controllers' clock stands still too, and is decades behind.
+  void create_topic(const char* name, std::chrono::seconds age) {
     base::Random random(1);
-    const base::WallMs time =
-        parse_timestamp("2026-01-01T00:00:00Z").value() + 1'000 * after_namespaces.count();
-    nodes.cluster("n", "demo").topics[name] = {base::timed_uuid(time, random), {{1}}};
+    TestCluster& controllers = nodes.cluster("n", "demo");
+    controllers.now_ms = 86'400'000;
+    controllers.topics[name] = {base::timed_uuid(controllers.now_ms - 1'000 * age.count(), random),
+                                {{1}}};
   }
   // Replaces the named entries of userNamespaces.
   void name_namespaces(const std::map<std::string, std::string>& prefixes) {

@@ -117,6 +117,9 @@ Tenants::Tenants(const Json& spec, std::string home, TenantsSeen seen)
     for (const PrefixClaim& each : *claims) owners_[each.prefix].insert(each.name_space);
   }
   wildcard_overlap_ = find_wildcard_overlap();
+  can_overlap_ = !wildcard_overlap_.empty() ||
+                 std::ranges::any_of(named_claims(),
+                                     [&](const PrefixClaim& each) { return is_covered(each); });
   if (keeps_records()) return;
   // Without records, a namespace that one list names also owns what the other's entry * gives it.
   for (const auto& [named, others] : {std::pair(&users_, &topics_), std::pair(&topics_, &users_)}) {
@@ -126,6 +129,13 @@ Tenants::Tenants(const Json& spec, std::string home, TenantsSeen seen)
         owners_[prefix_of(*entry, each.first)].insert(each.first);
     }
   }
+}
+
+bool Tenants::depends_on_records() const {
+  const auto depends = [](const auto& each) {
+    return is_template(each.second) || yields_to_others(each.second);
+  };
+  return std::ranges::any_of(users_, depends) || std::ranges::any_of(topics_, depends);
 }
 
 Json Tenants::grant(const Entries& entries, const std::string& name_space) const {
@@ -285,6 +295,21 @@ std::string Tenants::find_wildcard_overlap() const {
   return "";
 }
 
+bool Tenants::is_covered(const PrefixClaim& claim) const {
+  for (const Entries* entries : {&users_, &topics_}) {
+    for (const auto& [name, entry] : *entries) {
+      if (!yields_to_others(entry)) continue;
+      for (const std::string& owner :
+           is_template(entry) ? namespaces_near(entry, claim.prefix) : std::vector{name}) {
+        const std::string outer = prefix_of(entry, owner);
+        if (owner != claim.name_space && outer != claim.prefix && claim.prefix.starts_with(outer))
+          return true;
+      }
+    }
+  }
+  return false;
+}
+
 std::string Tenants::find_named_overlap() const {
   for (const Entries* entries : {&users_, &topics_}) {
     for (const auto& each : *entries) {
@@ -320,7 +345,7 @@ std::string Tenants::find_open_limit() const {
 
 std::string Tenants::warning() const {
   std::string overlap = find_named_overlap();
-  if (keeps_records() && !overlap.contains("although")) overlap = wildcard_overlap_;
+  if (!wildcard_overlap_.empty() && !overlap.contains("although")) overlap = wildcard_overlap_;
   const std::string limit = find_open_limit();
   return overlap + (overlap.empty() || limit.empty() ? "" : " ") + limit;
 }

@@ -2,8 +2,8 @@
 // belongs to the namespaces with the longest prefix that it starts with, whether userNamespaces or
 // topicNamespaces grants that prefix. This code is pure.
 //
-// An entry * stands for namespaces that the spec does not name. If its prefixes can overlap others,
-// the cluster stores each namespace's claim to each prefix. A claim outlasts its entry and its
+// An entry * stands for namespaces that the spec does not name. Once prefixes can overlap, the
+// cluster stores each namespace's claim to each prefix. A claim outlasts its entry and its
 // namespace while it has topics (docs/decisions/0026-user-markers.md).
 #pragma once
 
@@ -27,8 +27,12 @@ class Tenants {
   Json user_grant(const std::string& name_space) const { return grant(users_, name_space); }
   Json topic_grant(const std::string& name_space) const { return grant(topics_, name_space); }
 
-  // Whether the spec alone does not tell which prefixes lie within others.
-  bool keeps_records() const { return !wildcard_overlap_.empty(); }
+  // Whether the spec lets a namespace have a prefix within one that has to yield to it.
+  bool can_overlap() const { return can_overlap_; }
+  // Topics outlast the spec, so a cluster that has begun to keep records goes on doing so.
+  bool keeps_records() const { return can_overlap_ || seen_.is_compared; }
+  // Whether any grant would depend on records from the time of an earlier spec.
+  bool depends_on_records() const;
   // Whether the grant, which is one of the namespace's, is still waiting to be recorded.
   bool lacks_record(const std::string& name_space, const Json& grant) const;
   // Returns the claims that only an entry * gives to the namespace, and that are not recorded.
@@ -62,6 +66,7 @@ class Tenants {
                                          const PrefixClaim& claim) const;
   std::string find_overlap(const Json& entry, const Json& wildcard) const;
   std::string find_wildcard_overlap() const;
+  bool is_covered(const PrefixClaim& claim) const;
   std::string find_named_overlap() const;
   std::string find_open_limit() const;
 
@@ -71,6 +76,7 @@ class Tenants {
   Entries topics_;
   std::map<std::string, std::set<std::string>> owners_;  // The key is a prefix.
   std::string wildcard_overlap_;
+  bool can_overlap_ = false;
 };
 
 // Returns what the tenants and the Cluster's owner are told about a claim that is in dispute.

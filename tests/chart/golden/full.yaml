@@ -277,6 +277,10 @@ rules:
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, services, configmaps]
     verbs: [get, list, watch, create, patch, delete]
+  # If the prefixes of tenants overlap, the operator compares a new namespace's age with that of the topics.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
