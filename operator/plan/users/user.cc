@@ -72,15 +72,17 @@ class UserPlan {
       return Readiness::pending(reason::kStarting, "The User is waiting for Cluster " + called +
                                                        " to start with security enabled.");
     const Tenants tenants(in_force.fields, name_space, guest_.tenants);
+    const Rival* rival = older_among(have_.rivals, have_.resource);
+    // A user that exists is kept within its grant, even if its User has been replaced with one that
+    // has no finalizer or an invalid spec.
+    const bool exists = have_.user && have_.user->markers.contains(marker_.acl());
     if (auto refusal = check_namespace(tenants))
-      return has_own_finalizer() ? remove_user() : refusal;
+      return has_own_finalizer() || (exists && rival == nullptr) ? remove_user() : refusal;
     auto spec = user_spec(have_.resource);
-    if (const Rival* rival = older_among(have_.rivals, have_.resource))
+    if (rival != nullptr)
       return Readiness::failed(
           reason::kConflict,
           "User " + rival->name + " is older and already manages the user " + name_ + ".");
-    // A user that exists is kept within its grant, even if an invalid spec has replaced its User.
-    const bool exists = have_.user && have_.user->markers.contains(marker_.acl());
     if ((spec || exists) && !has_own_finalizer()) {
       plan_.actions.emplace_back(with_finalizer(have_.resource, kUserFinalizer, true));
       return have_.failures.empty() ? std::nullopt : std::optional(Readiness());
