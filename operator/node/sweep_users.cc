@@ -64,11 +64,18 @@ class UserSweep {
     out_.is_complete = tenancy.error.empty();
     Plan plan;
     if (!tenancy.record) {
+      const auto report = [&](const char* reason, std::string note) {
+        plan.actions.emplace_back(EmitEvent{EmitEvent::Type::kWarning, reason, "Reconcile",
+                                            std::move(note), std::nullopt});
+      };
       for (const PrefixClaim& each : tenancy.seen.declined) {
-        if (!tenancy.seen.is_disputed(each)) continue;
-        plan.actions.emplace_back(EmitEvent{EmitEvent::Type::kWarning, "PrefixDisputed",
-                                            "Reconcile", dispute_about(each), std::nullopt});
+        if (tenancy.seen.is_disputed(each)) report("PrefixDisputed", dispute_about(each));
       }
+      // The Cluster's status is planned without the records, so it knows only the named overlaps.
+      std::string shared =
+          tenants_of(sources_.caches, *cluster_, tenancy.seen).find_named_overlap(true);
+      if (!shared.empty() && !tenancy.seen.recorded.empty())
+        report("PrefixShared", std::move(shared));
       if (!plan.actions.empty()) co_await actor_.carry_out(std::move(plan), cluster_, nullptr);
       co_return;
     }

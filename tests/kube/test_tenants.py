@@ -175,7 +175,7 @@ def overlapping(world, namespace):
         with world.namespace("pay-us") as rival:
             join(rival, "NotAllowed")
             wait(world, namespace, "the older tenant is told",
-                 lambda: "around the same time" in world.api.get("User", "app", pay)["status"]["message"])
+                 lambda: "may belong to" in world.api.get("User", "app", pay)["status"]["message"])
             expect(run_script(world, pay, READ, "pay-us-cards", "pay-c"), "TOPIC_AUTHORIZATION_FAILED")
             entries = [{"name": "*", "prefix": "{namespace}-"}, {"name": rival, "prefix": "pay-us-"}]
             patch(world, namespace, {"security": {"userNamespaces": entries}})

@@ -63,7 +63,8 @@ class Admission {
   // `resource` is null if no resource of a tenant is being planned.
   io::Task<Tenancy> decide(const Json* resource) {
     follow_named_entries();
-    if (resource == nullptr || !has_settled_name(*resource)) co_await reserve();
+    const bool compares = next_.is_compared || tenants().has_wildcard_overlap();
+    if (compares && (resource == nullptr || !has_settled_name(*resource))) co_await reserve();
     if (resource == nullptr) co_await release();
     if (resource != nullptr && next_ == out_.seen) co_await record(resource);
     for (const PrefixClaim& each : next_.recorded) next_.declined.erase(each);
@@ -77,16 +78,12 @@ class Admission {
 
  private:
   // A named entry is recorded, so that its topics stay private when it is removed. One with another
-  // prefix leaves the topics of a claim that never gave any right to the covering tenant.
+  // prefix ends a dispute in favour of the covering tenant.
   void follow_named_entries() {
     const Tenants known = tenants();
     next_.recorded.merge(known.named_claims());
-    for (const PrefixClaim& each : out_.seen.reserved) {
-      if (!known.is_named(each.name_space) || known.is_granted(each) ||
-          next_.recorded.contains(each))
-        continue;
-      next_.reserved.erase(each);
-      next_.declined.insert(each);
+    for (const PrefixClaim& each : next_.declined) {
+      if (known.is_replaced(each)) next_.reserved.erase(each);
     }
   }
 
@@ -104,7 +101,7 @@ class Admission {
     std::erase_if(working, [](const Json& each) { return !is_established(each); });
     for (const Json& each : working) {
       for (const PrefixClaim& claim : before.open_claims(meta_namespace(each))) {
-        if (co_await has_used(&each, claim)) next_.recorded.insert(claim);
+        if (co_await has_used(&each, claim)) co_await record_use(claim);
       }
     }
     const Tenants known = tenants();
@@ -127,15 +124,32 @@ class Admission {
   io::Task<void> record(const Json* resource) {
     const Tenants known = tenants();
     for (const PrefixClaim& claim : known.open_claims(meta_namespace(*resource))) {
-      if (!co_await has_used(resource, claim)) {
-        const auto topics = co_await topics_of(claim);
-        if (!topics) co_return;
-        const std::string created = text_at(*resource, {"metadata", "creationTimestamp"});
-        if (auto why = known.why_not_admitted(claim, created, resources(), *topics)) {
-          refused_[claim] = std::move(*why);
-          continue;
-        }
+      if (co_await has_used(resource, claim)) co_await record_use(claim);
+      if (next_.recorded.contains(claim)) continue;
+      const auto topics = co_await topics_of(claim);
+      if (!topics) co_return;
+      const std::string created = text_at(*resource, {"metadata", "creationTimestamp"});
+      if (auto why = known.why_not_admitted(claim, created, resources(), *topics)) {
+        refused_[claim] = std::move(*why);
+      } else {
+        next_.recorded.insert(claim);
       }
+    }
+  }
+
+  // The claim has given rights without a record, as during a rollback of the operator. If another
+  // tenant had topics there first, both may now have records under the prefix.
+  io::Task<void> record_use(PrefixClaim claim) {
+    auto topics = co_await topics_of(claim);
+    if (!topics) co_return;
+    const Tenants known = tenants();
+    const auto is_taken = [&] { return known.why_not_admitted(claim, "", {}, *topics); };
+    if (is_taken() && !next_.declined.contains(claim))
+      topics = co_await older_than(claim.name_space, *topics);
+    if (is_taken()) {
+      next_.reserved.insert(claim);
+      next_.declined.insert(claim);
+    } else {
       next_.recorded.insert(claim);
     }
   }
@@ -167,7 +181,6 @@ class Admission {
   // release. After the first comparison, it may also have worked under another prefix.
   io::Task<bool> has_used(const Json* resource, PrefixClaim claim) {
     if (!is_established(*resource) || !next_.is_compared) co_return is_established(*resource);
-    if (next_.declined.contains(claim)) co_return false;
     if (find(*resource, {"status", "topicId"}) != nullptr)
       co_return topic_name(*resource).starts_with(claim.prefix);
     const std::string name = text_at(*resource, {"status", "username"});
@@ -257,10 +270,10 @@ void Tenancy::amend(bool has_failed, Plan& plan) const {
   plan.actions.emplace_back(*record);
 }
 
-Tenants tenants_of(const Caches& caches, const Json& cluster) {
+Tenants tenants_of(const Caches& caches, const Json& cluster, TenantsSeen seen) {
   const Names names(cluster);
   const JsonPtr saved = caches.config_maps.find(names.name_space(), names.saved_state());
-  return {spec_in_force(cluster, saved.get()).fields, names.name_space()};
+  return {spec_in_force(cluster, saved.get()).fields, names.name_space(), std::move(seen)};
 }
 
 io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonPtr resource) {
@@ -272,14 +285,14 @@ io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonP
   if (!granted.depends_on_records()) co_return Tenancy();
   const auto control = sources->observer.control(home, names.cluster());
   if (!control) co_return Tenancy{.error = sources->observer.why_no_control(home, names.cluster())};
-  const auto records = co_await control->tenant_records(!granted.can_overlap());
+  const auto records = co_await control->tenant_records(!granted.keeps_records());
   if (!records) co_return Tenancy{.error = records.error()};
   const TenantsSeen stored = stored_tenants(*records);
-  if (!granted.can_overlap() && !stored.is_compared) co_return Tenancy();
-  if (sources->listing_of(kNamespaceCas, ns) != Listing::kComplete)
-    co_return Tenancy{.error = "the operator has not listed the namespaces yet"};
   const JsonPtr saved = sources->caches.config_maps.find(home, names.saved_state());
   const Json spec = spec_in_force(*cluster, saved.get()).fields;
+  if (!Tenants(spec, home, stored).keeps_records()) co_return Tenancy();
+  if (sources->listing_of(kNamespaceCas, ns) != Listing::kComplete)
+    co_return Tenancy{.error = "the operator has not listed the namespaces yet"};
   Admission first(*sources, *control, names, spec, stored);
   Tenancy out = co_await first.decide(resource.get());
   if (!out.record) co_return out;
@@ -291,13 +304,12 @@ io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonP
 
 io::Task<Tenancy> observe_tenants_of_topic(const Sources* sources, JsonPtr cluster, JsonPtr topic) {
   if (meta_namespace(*topic) != meta_namespace(*cluster) || is_established(*topic) ||
-      is_being_deleted(*topic) || is_unsecured(sources->caches, *cluster) ||
-      !tenants_of(sources->caches, *cluster).can_overlap())
+      is_being_deleted(*topic))
     co_return co_await observe_tenants(sources, cluster, topic);
   const base::WallMs age = sources->clock.wall_ms() - creation_time(*topic);
-  if (age > -kSkewMs && age < kNamespaceDelayMs)
-    co_return Tenancy{.error = "a new namespace may own the topic", .is_early = true};
   Tenancy out = co_await observe_tenants(sources, cluster, nullptr);
+  if (out.seen.is_compared && age > -kSkewMs && age < kNamespaceDelayMs)
+    co_return Tenancy{.error = "a new namespace may own the topic", .is_early = true};
   out.seen = {};
   co_return out;
 }

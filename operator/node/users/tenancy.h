@@ -22,8 +22,8 @@ struct Tenancy {
   void amend(bool has_failed, Plan& plan) const;
 };
 
-// Returns the grants of the Cluster's spec in force, without the recorded namespaces.
-Tenants tenants_of(const Caches& caches, const Json& cluster);
+// Returns the grants of the Cluster's spec in force.
+Tenants tenants_of(const Caches& caches, const Json& cluster, TenantsSeen seen = {});
 
 // It asks the controllers only if a grant can depend on their records. Without a `resource`, it
 // also releases the namespaces that are gone.

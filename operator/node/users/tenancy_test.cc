@@ -26,8 +26,8 @@ TEST_F(GuestUsers, CannotReadATopicThatMayBeEithers) {
   EXPECT_FALSE(may_read("pay_app", "pay-us-cards") || may_read("pay-uk_app", "pay-uk-cards"));
   EXPECT_TRUE(may_read("pay_app", "pay-uk-cards"));
   for (const char* ns : {"pay", "pay-eu"})
-    EXPECT_THAT(message_of(ns), HasSubstr("around the same time as the namespace pay-"));
-  EXPECT_THAT(Json(server.events).dump(), HasSubstr("as the namespace pay-us."));
+    EXPECT_THAT(message_of(ns), HasSubstr("may belong to the namespace pay-"));
+  EXPECT_THAT(Json(server.events).dump(), HasSubstr("may belong to the namespace pay-us "));
   name_namespaces({{"pay-eu", "pay-eu-"}, {"pay-us", "us."}});
   ASSERT_TRUE(until_reason("pay-eu", "app", "Ready"));
   world.run_for(seconds(2));
@@ -112,28 +112,88 @@ TEST_F(GuestUsers, CannotReadWhatACoveringEntryLeavesBehind) {
   EXPECT_FALSE(until([&] { return may_read("pay-eu_app", "pay-eu.orders"); }, seconds(20)));
 }
 
-// Goal: a tenant that joined while an earlier release ran keeps its topics after the next upgrade.
-// Method: its records and the denials are removed while no operator runs.
-TEST_F(GuestUsers, KeepWhatTheyGotDuringARollback) {
+// Goal: after a rollback, a tenant that joined meanwhile keeps its topics. If another tenant had
+// topics there first, neither gets them. Method: the test grants what an earlier release would,
+// to Users that have lost their finalizers.
+TEST_F(GuestUsers, GetNoTopicsOfOthersFromARollback) {
   apply_guest("pay", "app");
   start_all();
-  create_namespace("pay-eu");
-  apply_guest("pay-eu", "app");
-  ASSERT_TRUE(until_reason("pay-eu", "app", "Ready"));
+  create_topic("pay-old-orders", seconds(600));
+  create_namespace("pay-old");
+  apply_guest("pay-old", "app");
+  ASSERT_TRUE(until_reason("pay-old", "app", "NotAllowed"));
   uninstall();
-  create_topic("pay-eu-cards");
-  std::erase_if(access.acls, [](const auth::Acl& each) {
-    return each.permission == auth::Permission::kDeny && !UserMarker::read(each) &&
-           each.name.ends_with("pay-eu-");
-  });
-  ASSERT_TRUE(may_read("pay_app", "pay-eu-cards"));
+  for (const char* ns : {"pay-eu", "pay-us"}) {
+    create_namespace(ns);
+    apply_guest(ns, "app");
+  }
+  create_topic("pay-us-orders", seconds(600));
+  for (const std::string ns : {"pay-eu", "pay-us", "pay-old"}) {
+    server.change(kUsers, ns, "app", [&](Json& user) {
+      user["status"].update({{"username", ns + "_app"}, {"secret", "app"}});
+    });
+    access.acls.insert(UserMarker::of(*server.find(kUsers, ns, "app")).acl());
+    access.acls.insert({"User:" + ns + "_app", "*", auth::Resource::kTopic, ns + "-",
+                        auth::Pattern::kPrefixed, auth::Operation::kRead});
+    create_topic((ns + "-cards").c_str(), seconds(0));
+  }
   install();
-  EXPECT_TRUE(until(
-      [&] {
-        EXPECT_TRUE(may_read("pay-eu_app", "pay-eu-cards"));
-        return !may_read("pay_app", "pay-eu-cards");
-      },
-      seconds(5)));
+  world.run_for(seconds(15));
+  EXPECT_TRUE(may_read("pay-eu_app", "pay-eu-cards"));
+  for (const char* topic : {"pay-eu-cards", "pay-us-cards", "pay-old-cards"})
+    EXPECT_FALSE(may_read("pay_app", topic)) << topic;
+  EXPECT_FALSE(may_read("pay-us_app", "pay-us-orders") ||
+               may_read("pay-old_app", "pay-old-orders"));
+  expect_quiet(seconds(20));
+}
+
+// Goal: a tenant whose prefix is spelled out keeps its old topics from a new namespace. The Cluster
+// is warned when that tenant can read another's.
+TEST_F(GuestUsers, CannotTakeTheTopicsOfASpelledOutPrefix) {
+  apply_guest("pay", "app", {{"acls", {{"consume", {"pay-*"}}}}});
+  start_all();
+  name_namespaces({{"pay", "pay-"}});
+  create_topic("pay-eu-orders", seconds(600));
+  for (const char* ns : {"pay-eu", "pay-us"}) {
+    create_namespace(ns);
+    apply_guest(ns, "app");
+  }
+  ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed") &&
+              until_reason("pay-us", "app", "Ready"));
+  EXPECT_FALSE(may_read("pay-eu_app", "pay-eu-orders"));
+  create_topic("pay-us-cards", seconds(0));
+  server.events.clear();
+  cluster["security"]["userNamespaces"].erase(0);
+  apply_cluster("demo", cluster);
+  EXPECT_TRUE(until([&] { return Json(server.events).dump().contains("they belong to pay-us."); },
+                    seconds(20)));
+}
+
+// Goal: an entry in the other list decides nothing when the entry * is removed.
+TEST_F(GuestUsers, GetNoTopicsFromAnEntryInTheOtherList) {
+  cluster["topicNamespaces"] = Json::parse(R"([{"name": "pay-ops", "prefix": "ops."}])");
+  create_namespace("pay-ops");
+  apply_guest("pay", "app");
+  start_all();
+  create_topic("pay-ops-audit");
+  name_namespaces({{"pay", "{namespace}-"}});
+  cluster["security"]["userNamespaces"].erase(0);
+  apply_cluster("demo", cluster);
+  EXPECT_FALSE(until([&] { return may_read("pay_app", "pay-ops-audit"); }, seconds(320)));
+}
+
+// Goal: records of named entries do not count as the first comparison of the namespaces.
+TEST_F(GuestUsers, KeepTheirTopicsWhenTheWildcardFirstApplies) {
+  const Json wildcard = cluster["security"]["userNamespaces"][0];
+  cluster["security"]["userNamespaces"] = Json::parse(
+      R"([{"name": "web", "prefix": "{namespace}-"}, {"name": "audit", "prefix": "web-audit-"}])");
+  create_namespace("web-x", seconds(600));
+  apply_guest("web", "app");
+  start_all();
+  create_topic("web-x-pages", seconds(0));
+  cluster["security"]["userNamespaces"].push_back(wildcard);
+  apply_cluster("demo", cluster);
+  EXPECT_FALSE(until([&] { return !may_read("web_app", "web-x-pages"); }, seconds(20)));
 }
 
 // Goal: an entry with another prefix never hands a tenant's topics over: not while the entry * of

@@ -94,9 +94,8 @@ std::vector<UsedName> names_used(const Json& resource, const std::string& prefix
 
 std::string refusal_for(const std::string& owner, const std::string& prefix) {
   return "The namespace " + owner + " already uses names that start with \"" + prefix +
-         "\". Ask the Cluster's owner to give this namespace an entry of its own in place of the "
-         "entry *, in "
-         "spec.security.userNamespaces and spec.topicNamespaces.";
+         "\". Ask the Cluster's owner for an entry with this namespace's name and allowNested: "
+         "false, in each list whose entry * gives it that prefix.";
 }
 
 }  // namespace
@@ -117,9 +116,9 @@ Tenants::Tenants(const Json& spec, std::string home, TenantsSeen seen)
     for (const PrefixClaim& each : *claims) owners_[each.prefix].insert(each.name_space);
   }
   wildcard_overlap_ = find_wildcard_overlap();
-  can_overlap_ = !wildcard_overlap_.empty() ||
-                 std::ranges::any_of(named_claims(),
-                                     [&](const PrefixClaim& each) { return is_covered(each); });
+  keeps_records_ = has_wildcard_overlap() || seen_.is_compared || !seen_.recorded.empty() ||
+                   std::ranges::any_of(named_claims(),
+                                       [&](const PrefixClaim& each) { return is_covered(each); });
   if (keeps_records()) return;
   // Without records, a namespace that one list names also owns what the other's entry * gives it.
   for (const auto& [named, others] : {std::pair(&users_, &topics_), std::pair(&topics_, &users_)}) {
@@ -133,7 +132,7 @@ Tenants::Tenants(const Json& spec, std::string home, TenantsSeen seen)
 
 bool Tenants::depends_on_records() const {
   const auto depends = [](const auto& each) {
-    return is_template(each.second) || yields_to_others(each.second);
+    return is_template(each.second) || may_overlap_by_accident(each.second);
   };
   return std::ranges::any_of(users_, depends) || std::ranges::any_of(topics_, depends);
 }
@@ -205,11 +204,20 @@ std::set<PrefixClaim> Tenants::named_claims() const {
   return out;
 }
 
+bool Tenants::is_replaced(const PrefixClaim& claim) const {
+  const auto replaces = [&](const Entries& entries) {
+    return entries.contains(claim.name_space) && entries.contains("*") &&
+           prefix_of(entries.at("*"), claim.name_space) == claim.prefix;
+  };
+  return !is_granted(claim) && (replaces(users_) || replaces(topics_));
+}
+
 bool Tenants::covers(const PrefixClaim& outer, const PrefixClaim& inner) const {
   const auto entries = entries_for(outer);
   return outer.name_space != inner.name_space && inner.prefix.starts_with(outer.prefix) &&
-         (entries.empty() ||
-          std::ranges::any_of(entries, [](const Json* each) { return yields_to_others(*each); }));
+         (entries.empty() || std::ranges::any_of(entries, [](const Json* each) {
+            return may_overlap_by_accident(*each);
+          }));
 }
 
 // Before the first examination, a topic may be younger than the namespace that has its prefix.
@@ -273,7 +281,8 @@ std::string Tenants::find_overlap(const Json& entry, const Json& wildcard) const
     const std::string outer = prefix_of(entry, owner);
     for (const std::string& name : namespaces_near(wildcard, outer)) {
       const std::string inner = prefix_of(wildcard, name);
-      if (name != owner && !is_named(name) && inner.starts_with(outer))
+      if (name != owner && !users_.contains(name) && !topics_.contains(name) &&
+          inner.starts_with(outer))
         return "The prefix \"" + outer + "\" of a namespace " + owner + " would cover \"" + inner +
                "\" of a namespace " + name +
                ". Use prefixes that cannot overlap, such as \"{namespace}.\" for all namespaces.";
@@ -310,15 +319,16 @@ bool Tenants::is_covered(const PrefixClaim& claim) const {
   return false;
 }
 
-std::string Tenants::find_named_overlap() const {
+std::string Tenants::find_named_overlap(bool is_open) const {
   for (const Entries* entries : {&users_, &topics_}) {
     for (const auto& each : *entries) {
+      if (yields_to_others(each.second) == is_open) continue;
       Entries strict{each};
       strict[each.first].emplace("allowNested", false);
       const Json entry = grant(strict, each.first);
-      if (list_at(entry, {"excluded"}).empty()) continue;
-      const std::string inner = text_at(entry["excluded"][0], {});
-      const bool is_open = !yields_to_others(each.second);
+      const Json& within = list_at(entry, {entry.contains("excluded") ? "excluded" : "reserved"});
+      if (within.empty()) continue;
+      const std::string inner = text_at(within[0], {});
       return "The namespace " + each.first + (is_open ? " can" : " may not") +
              " use the names that start with \"" + inner +
              (is_open ? "\", although" : "\", because") + " they belong to " +
@@ -344,18 +354,20 @@ std::string Tenants::find_open_limit() const {
 }
 
 std::string Tenants::warning() const {
-  std::string overlap = find_named_overlap();
-  if (!wildcard_overlap_.empty() && !overlap.contains("although")) overlap = wildcard_overlap_;
+  std::string overlap = find_named_overlap(true);
+  if (overlap.empty()) overlap = wildcard_overlap_;
+  if (overlap.empty()) overlap = find_named_overlap(false);
   const std::string limit = find_open_limit();
   return overlap + (overlap.empty() || limit.empty() ? "" : " ") + limit;
 }
 
 std::string dispute_about(const PrefixClaim& claim) {
   return "No tenant may use the topics that start with \"" + claim.prefix +
-         "\", because some were created around the same time as the namespace " + claim.name_space +
-         ". The Cluster's owner decides with an entry for that namespace in place of the entry *, "
-         "even if it has been deleted: this prefix hands the topics over, and another one does "
-         "not.";
+         "\", because they may belong to the namespace " + claim.name_space +
+         " or to a tenant with a shorter prefix. The Cluster's owner decides with an entry for "
+         "that "
+         "namespace in place of the entry *, even if it has been deleted: this prefix hands the "
+         "topics over, and another one does not. Set allowNested to false there.";
 }
 
 }  // namespace kube

@@ -27,11 +27,12 @@ class Tenants {
   Json user_grant(const std::string& name_space) const { return grant(users_, name_space); }
   Json topic_grant(const std::string& name_space) const { return grant(topics_, name_space); }
 
-  // Whether the spec lets a namespace have a prefix within one that has to yield to it.
-  bool can_overlap() const { return can_overlap_; }
-  // Topics outlast the spec, so a cluster that has begun to keep records goes on doing so.
-  bool keeps_records() const { return can_overlap_ || seen_.is_compared; }
-  // Whether any grant would depend on records from the time of an earlier spec.
+  // Whether the spec alone does not tell which prefixes lie within others.
+  bool has_wildcard_overlap() const { return !wildcard_overlap_.empty(); }
+  // Topics outlast the spec, so a cluster that has records keeps them up to date without an
+  // overlap.
+  bool keeps_records() const { return keeps_records_; }
+  // Whether records from the time of an earlier spec would matter to a grant or a warning.
   bool depends_on_records() const;
   // Whether the grant, which is one of the namespace's, is still waiting to be recorded.
   bool lacks_record(const std::string& name_space, const Json& grant) const;
@@ -39,10 +40,9 @@ class Tenants {
   std::set<PrefixClaim> open_claims(const std::string& name_space) const;
   // Returns the claims of the entries that name a namespace.
   std::set<PrefixClaim> named_claims() const;
-  bool is_named(const std::string& name) const {
-    return users_.contains(name) || topics_.contains(name);
-  }
   bool is_granted(const PrefixClaim& claim) const { return !entries_for(claim).empty(); }
+  // Whether an entry with another prefix stands in place of the entry * that would give the claim.
+  bool is_replaced(const PrefixClaim& claim) const;
   // Returns why the claim may not be reserved or recorded: it would take topics that another
   // namespace owns, or names that a User or Topic among `others` uses. Of those, only the ones from
   // before `created` count, unless it is empty. `topics` are those that exist under the prefix.
@@ -52,6 +52,9 @@ class Tenants {
 
   // Returns a warning about the grants for the Cluster's status, or an empty text.
   std::string warning() const;
+  // Returns an example of an entry that may use another namespace's names (`is_open`), or that has
+  // to yield them. Entries with allowNested: true do not count.
+  std::string find_named_overlap(bool is_open) const;
 
  private:
   using Entries = std::map<std::string, Json>;  // The key is a namespace or *.
@@ -59,7 +62,7 @@ class Tenants {
   Json grant(const Entries& entries, const std::string& name_space) const;
   std::vector<const Json*> entries_for(const PrefixClaim& claim) const;
   bool is_settled(const PrefixClaim& claim) const;
-  // Whether `outer` has to yield to `inner`, once that is recorded.
+  // Whether `inner` would get the names of another namespace's `outer`, which does not share them.
   bool covers(const PrefixClaim& outer, const PrefixClaim& inner) const;
   // Returns the namespace from which `claim` would take one of `topics`.
   std::optional<std::string> owner_among(const std::set<std::string>& topics,
@@ -67,7 +70,6 @@ class Tenants {
   std::string find_overlap(const Json& entry, const Json& wildcard) const;
   std::string find_wildcard_overlap() const;
   bool is_covered(const PrefixClaim& claim) const;
-  std::string find_named_overlap() const;
   std::string find_open_limit() const;
 
   const std::string home_;
@@ -76,7 +78,7 @@ class Tenants {
   Entries topics_;
   std::map<std::string, std::set<std::string>> owners_;  // The key is a prefix.
   std::string wildcard_overlap_;
-  bool can_overlap_ = false;
+  bool keeps_records_ = false;
 };
 
 // Returns what the tenants and the Cluster's owner are told about a claim that is in dispute.

@@ -87,11 +87,11 @@ TEST(Tenants, NoticeEveryWildcardThatCanOverlap) {
 // Goal: named entries need records only if one lies within a prefix that has to yield to it.
 TEST(Tenants, NoticeNamedPrefixesWithinOthers) {
   const std::string inner = entry("b", "a.b.");
-  EXPECT_TRUE(tenants_of(entry("a", "a.", kStrict), inner).can_overlap());
-  EXPECT_TRUE(tenants_of(entry("*", "{namespace}."), inner).can_overlap());
-  EXPECT_FALSE(tenants_of(entry("a", "a."), inner).can_overlap());
-  EXPECT_FALSE(tenants_of(entry("a", "a.b.", kStrict), inner).can_overlap());
-  EXPECT_FALSE(tenants_of(entry("*", "{namespace}."), entry("a", "a.b.")).can_overlap());
+  EXPECT_TRUE(tenants_of(entry("a", "a.", kStrict), inner).keeps_records());
+  EXPECT_TRUE(tenants_of(entry("*", "{namespace}."), inner).keeps_records());
+  EXPECT_FALSE(tenants_of(entry("a", "a."), inner).keeps_records());
+  EXPECT_FALSE(tenants_of(entry("a", "a.b.", kStrict), inner).keeps_records());
+  EXPECT_FALSE(tenants_of(entry("*", "{namespace}."), entry("a", "a.b.")).keeps_records());
 }
 
 // Goal: the warning names the overlap and a remedy, and safe grants get none.
