@@ -31,6 +31,7 @@ bool has_settled_name(const Json& resource) {
 // Kubernetes gives a new namespace its ConfigMap a moment later, and clocks differ.
 constexpr base::WallMs kNamespaceDelayMs = 3'000;
 constexpr base::WallMs kSkewMs = 60'000;
+constexpr base::WallMs kRoundingMs = 1'000;  // The API server's times are whole seconds.
 
 base::WallMs creation_time(const Json& object) {
   return parse_timestamp(text_at(object, {"metadata", "creationTimestamp"})).value_or(0);
@@ -113,7 +114,7 @@ class Admission {
         next_.reserved.insert(claim);
         next_.declined.erase(claim);
       } else if (next_.declined.insert(claim).second && next_.is_compared) {
-        const auto older = co_await older_than(claim.name_space, *topics);
+        const auto older = co_await older_than(claim.name_space, kSkewMs, *topics);
         // Younger topics may have been meant for either namespace.
         if (!known.why_not_admitted(claim, "", working, older)) next_.reserved.insert(claim);
       }
@@ -145,7 +146,7 @@ class Admission {
     const Tenants known = tenants();
     const auto is_taken = [&] { return known.why_not_admitted(claim, "", {}, *topics); };
     if (is_taken() && !next_.declined.contains(claim))
-      topics = co_await older_than(claim.name_space, *topics);
+      topics = co_await older_than(claim.name_space, kRoundingMs, *topics);
     if (is_taken()) {
       next_.reserved.insert(claim);
       next_.declined.insert(claim);
@@ -193,8 +194,9 @@ class Admission {
     });
   }
 
-  // Returns those of `topics` that certainly existed before the namespace.
-  io::Task<std::set<std::string>> older_than(std::string ns, std::set<std::string> topics) {
+  // Returns those of `topics` that existed at least `margin` before the namespace.
+  io::Task<std::set<std::string>> older_than(std::string ns, base::WallMs margin,
+                                             std::set<std::string> topics) {
     const auto age = co_await age_of_namespace(&sources_.api, &cluster_, ns);
     if (!age && age.error().is_transient()) {
       out_.error = "cannot read the namespace " + ns + ": " + age.error().to_string();
@@ -202,7 +204,7 @@ class Admission {
       sources_.diag.warn("users", "cannot tell whether topics are older than a new namespace",
                          {{"namespace", ns}, {"error", age.error().to_string()}});
     }
-    const base::WallMs least = age ? *age + kSkewMs : std::numeric_limits<base::WallMs>::max();
+    const base::WallMs least = age ? *age + margin : std::numeric_limits<base::WallMs>::max();
     std::erase_if(topics, [&](const std::string& each) { return !control_.is_older(each, least); });
     co_return topics;
   }

@@ -127,7 +127,7 @@ TEST_F(GuestUsers, GetNoTopicsOfOthersFromARollback) {
     create_namespace(ns);
     apply_guest(ns, "app");
   }
-  create_topic("pay-us-orders", seconds(600));
+  create_topic("pay-us-orders", seconds(5));
   for (const std::string ns : {"pay-eu", "pay-us", "pay-old"}) {
     server.change(kUsers, ns, "app", [&](Json& user) {
       user["status"].update({{"username", ns + "_app"}, {"secret", "app"}});
@@ -194,6 +194,28 @@ TEST_F(GuestUsers, KeepTheirTopicsWhenTheWildcardFirstApplies) {
   cluster["security"]["userNamespaces"].push_back(wildcard);
   apply_cluster("demo", cluster);
   EXPECT_FALSE(until([&] { return !may_read("web_app", "web-x-pages"); }, seconds(20)));
+}
+
+// Goal: the topics of named entries stay private when the entry * replaces them, whether or not its
+// prefixes can overlap.
+TEST_F(GuestUsers, CannotReadWhatNamedEntriesLeaveToTheWildcard) {
+  Json& entries = cluster["security"]["userNamespaces"];
+  entries = Json::parse(
+      R"([{"name": "hr", "prefix": "{namespace}-"}, {"name": "audit", "prefix": "hr-audit-"}])");
+  create_namespace("hr-us");
+  start_all();
+  world.run_for(seconds(3));
+  for (const auto& [ns, end] :
+       {std::pair<std::string, std::string>("hr-eu", "."), {"hr-us", "-"}}) {
+    const std::string topic = ns + end + "salaries";
+    create_topic(topic.c_str());
+    entries = Json::array({{{"name", "*"}, {"prefix", "{namespace}" + end}}});
+    apply_cluster("demo", cluster);
+    world.run_for(seconds(3));
+    apply_guest(ns, "app", {{"acls", {{"consume", {topic}}}}});
+    EXPECT_TRUE(until_reason(ns, "app", "NotAllowed"));
+    EXPECT_FALSE(may_read(ns + "_app", topic.c_str()));
+  }
 }
 
 // Goal: an entry with another prefix never hands a tenant's topics over: not while the entry * of

@@ -47,6 +47,7 @@ TenantsSeen stored_tenants(const UserSeen& seen) {
               {each.name.substr(start.size(), slash - start.size()), each.name.substr(slash + 1)});
     }
   }
+  if (!out.is_compared) out.earlier = out.recorded;
   return out;
 }
 

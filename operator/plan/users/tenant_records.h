@@ -26,6 +26,8 @@ struct TenantsSeen {
   // dispute, and no tenant gets the topics there.
   std::set<PrefixClaim> declined;
   bool is_compared = false;  // All namespaces have been examined once.
+  // These claims were recorded before that, so their topics are not open to the examination.
+  std::set<PrefixClaim> earlier;
   // These claims give nothing, for the reason in the value. They are not stored.
   std::map<PrefixClaim, std::string> refused;
 

@@ -224,13 +224,15 @@ bool Tenants::covers(const PrefixClaim& outer, const PrefixClaim& inner) const {
 // Afterwards it is older, so it stays with its owner whatever Users that has at the moment.
 std::optional<std::string> Tenants::owner_among(const std::set<std::string>& topics,
                                                 const PrefixClaim& claim) const {
-  if (!seen_.is_compared || seen_.reserved.contains(claim)) return std::nullopt;
+  if (seen_.reserved.contains(claim)) return std::nullopt;
   for (const std::string& topic : topics) {
     for (std::size_t size = topic.size(); size > 0; --size) {
       const auto at = owners_.find(topic.substr(0, size));
       if (at == owners_.end()) continue;
       for (const std::string& each : at->second) {
-        if (covers({each, at->first}, claim)) return each;
+        const PrefixClaim outer{each, at->first};
+        if ((seen_.is_compared || seen_.earlier.contains(outer)) && covers(outer, claim))
+          return each;
       }
       break;
     }
@@ -362,8 +364,8 @@ std::string Tenants::warning() const {
 }
 
 std::string dispute_about(const PrefixClaim& claim) {
-  return "No tenant may use the topics that start with \"" + claim.prefix +
-         "\", because they may belong to the namespace " + claim.name_space +
+  return "The topics that start with \"" + claim.prefix +
+         "\" are in dispute, because they may belong to the namespace " + claim.name_space +
          " or to a tenant with a shorter prefix. The Cluster's owner decides with an entry for "
          "that "
          "namespace in place of the entry *, even if it has been deleted: this prefix hands the "
