@@ -41,7 +41,7 @@ class Tenants {
   // Returns the claims of the entries that name a namespace.
   std::set<PrefixClaim> named_claims() const;
   bool is_granted(const PrefixClaim& claim) const { return !entries_for(claim).empty(); }
-  // Whether an entry with another prefix stands in place of the entry * that would give the claim.
+  // Whether an entry with another prefix replaces the entry * that would give the claim.
   bool is_replaced(const PrefixClaim& claim) const;
   // Returns why the claim may not be reserved or recorded: it would take topics that another
   // namespace owns, or names that a User or Topic among `others` uses. Of those, only the ones from
