@@ -153,6 +153,7 @@ void Controller::Core::on_committed(const std::vector<raft::Entry>& entries) {
     repair_leaders();
     sizes_.clear(seams_.executor.now());
     link_reports_ = {};
+    topic_clock_ = {*state_.head(), seams_.executor.now(), seams_.clock.wall_ms()};
     balance_at_ = seams_.executor.now() + config_.leader_balance_interval;
     seams_.executor.timers().set(chores_, seams_.executor.now() + kChoresAfter);
   }

@@ -15,6 +15,7 @@
 #include "controller/cluster/partitions/large_change.h"
 #include "controller/cluster/partitions/replica_sizes.h"
 #include "controller/cluster/relocation.h"
+#include "controller/cluster/topics/topic_clock.h"
 #include "controller/cluster/verdict.h"
 #include "controller/controller.h"
 #include "controller/node/arrivals.h"
@@ -150,6 +151,7 @@ class Controller::Core : public std::enable_shared_from_this<Core> {
   cluster::ReplicaSizes sizes_;  // while it leads
   cluster::ReplicaAlerts alerts_;
   cluster::RelocationReports relocation_;
+  cluster::TopicClock topic_clock_;
   cluster::LinkReports link_reports_;           // while it leads
   std::shared_ptr<QuorumTransport> transport_;  // null: solitary
   std::shared_ptr<RaftNode> member_;

@@ -58,7 +58,7 @@ void Controller::Core::serve_links() {
   });
   serve_method(proto::methods::kSyncLink, [this](const auto& request) {
     auto decision = cluster::sync_link(request, *state_.head(), settings_, link_reports_, random_,
-                                       seams_.clock.wall_ms());
+                                       topic_clock_.at(seams_.executor.now()));
     // A change beyond the capacity will be refused, so it must not be logged as done.
     if (!cluster::check_capacity(decision.records, state_.head())) return decision;
     audit_copied_acls(request.link(), decision.records, seams_.diag);

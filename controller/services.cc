@@ -126,14 +126,14 @@ void Controller::Core::serve_admin() {
   });
   serve_method(proto::methods::kCreateTopics, [this](const auto& request) {
     return cluster::create_topics(request, *state_.head(), settings_, random_,
-                                  seams_.clock.wall_ms());
+                                  topic_clock_.at(seams_.executor.now()));
   });
   serve_method(proto::methods::kDeleteTopics, [this](const auto& request) {
     return cluster::delete_topics(request, *state_.head());
   });
   serve_method(proto::methods::kRestoreTopic, [this](const auto& request) {
     return cluster::begin_topic_restore(request, *state_.head(), settings_, random_,
-                                        seams_.clock.wall_ms());
+                                        topic_clock_.at(seams_.executor.now()));
   });
   serve_method(proto::methods::kCancelTopicRestore, [this](const auto& request) {
     return cluster::cancel_topic_restore(request, *state_.head());
@@ -197,7 +197,7 @@ void Controller::Core::serve_movement() {
   });
   serve_method(proto::methods::kDescribeTopics, [this](const auto& request) {
     auto decision = cluster::describe_topics(request, *state_.head());
-    decision.reply.set_now_ms(seams_.clock.wall_ms());
+    decision.reply.set_now_ms(topic_clock_.at(seams_.executor.now()));
     return decision;
   });
   serve_method(proto::methods::kDescribeCluster, [this](const auto& request) {

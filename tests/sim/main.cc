@@ -69,6 +69,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"lost-segments", sim::run_lost_segments},
     {"sick-controllers", sim::run_sick_controllers},
     {"lookups", sim::run_lookups},
+    {"topic-ages", sim::run_topic_ages},
     {"quiet", sim::run_quiet},
     {"access", sim::run_access},
     {"client", sim::run_client},

@@ -74,6 +74,9 @@ TEST(ClusterSimulation, GoesByTheLatestRights) { run_seeds(run_access, 4); }
 // Goal: what was acknowledged is found at once, also with acks=1. Method: some seeds.
 TEST(ClusterSimulation, FindsWhatWasJustWritten) { run_seeds(run_lookups, 8); }
 
+// Goal: the operator can rely on a topic's ID to show that it is older than a namespace.
+TEST(ClusterSimulation, NeverOverstatesTheAgeOfATopic) { run_seeds(run_topic_ages, 3); }
+
 // Goal: a share group loses no record and repeats none that is finished. Method: some seeds.
 TEST(ClusterSimulation, SharesAQueue) { run_seeds(run_share, 4); }
 

@@ -84,6 +84,9 @@ void run_changing_minimum(World& world);
 // Lookups and deletions see what was just acknowledged; a timeout outlasts a jump of the clocks.
 void run_lookups(World& world);
 
+// No topic looks older than it is, whichever controller is active and however its wall clock jumps.
+void run_topic_ages(World& world);
+
 // Idle partitions get a record or a deletion, or lose a replica. Their followers learn it at once.
 void run_quiet(World& world);
 

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "common/meta/access.h"
-#include "proto/controller.pb.h"
 #include "proto/methods.h"
 
 namespace sim {
@@ -57,6 +56,17 @@ OperatorClient::Confirmed OperatorClient::set_password(const std::string& user,
   proto::AlterAccessRequest request;
   *request.add_changes()->add_credentials() = meta::record_of(user, credential);
   return ask<proto::AlterAccessReply>(proto::methods::kAlterAccess, request);
+}
+
+std::shared_ptr<const std::optional<proto::DescribeTopicsReply>> OperatorClient::describe_topics() {
+  proto::DescribeTopicsRequest request;
+  request.set_all(true);
+  auto out = std::make_shared<std::optional<proto::DescribeTopicsReply>>();
+  quorum_->call(proto::methods::kDescribeTopics, request.SerializeAsString(), kPatience,
+                [out](const io::IoResult<std::string>& reply) {
+                  if (reply && !out->emplace().ParseFromString(*reply)) out->reset();
+                });
+  return out;
 }
 
 }  // namespace sim

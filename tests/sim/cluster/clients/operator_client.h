@@ -4,10 +4,12 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/auth/scram.h"
 #include "common/control/quorum_client.h"
+#include "proto/controller.pb.h"
 #include "tests/sim/cluster/cluster.h"
 
 namespace sim {
@@ -26,6 +28,8 @@ class OperatorClient {
   Confirmed drain(std::int32_t broker);
   Confirmed resume(std::int32_t broker);
   Confirmed set_password(const std::string& user, const auth::Credential& credential);
+  // It has a value once the question was answered.
+  std::shared_ptr<const std::optional<proto::DescribeTopicsReply>> describe_topics();
 
  private:
   template <class Reply, class Request>
