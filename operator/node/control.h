@@ -78,15 +78,15 @@ class Control {
   io::Task<std::expected<PartitionCounts, std::string>> partition_counts(std::string prefix);
   // The next partition_counts() does not use an earlier listing.
   void forget_counts() { counts_at_.reset(); }
-  // Whether the topic was older than that at the last listing, by the controller's own clock. So is
-  // one whose ID has no time.
-  bool is_older(const std::string& topic, base::WallMs age) const;
+  // Returns a lower bound of the topic's age at the last listing, which has no limit for a topic of
+  // an earlier release. Returns nothing while the controllers run such a release.
+  std::optional<base::WallMs> age_of(const std::string& topic) const;
   // A plan is about to create or grow the topic. Plans that run beside it must count that.
   void reserve(const std::string& topic, std::int32_t partitions);
   // Its markers may be some seconds old, apart from the changes made through this Control.
   io::Task<std::expected<UserSeen, std::string>> user(std::string name);
-  // Returns the ACLs of kTenantsUser. With `may_be_old`, an empty result may be some seconds old.
-  io::Task<std::expected<UserSeen, std::string>> tenant_records(bool may_be_old);
+  // Returns a user without its markers.
+  io::Task<std::expected<UserSeen, std::string>> describe_user(std::string name);
   // All of them, as they are at this moment.
   io::Task<std::expected<std::vector<UserMarker>, std::string>> user_markers();
   // Cheap enough for every few seconds. `then` comes unless the findings are those that observe()
@@ -133,7 +133,6 @@ class Control {
   io::Task<ControlResult> carry_out(AlterMirrors order);
 
   io::Task<void> survey_topics(ControlSeen& seen);
-  io::Task<std::expected<UserSeen, std::string>> describe_user(std::string name);
 
   struct ListedTopic {
     std::int32_t partitions = 0;
@@ -177,7 +176,6 @@ class Control {
   std::map<std::string, Reserved> reserved_;            // by topic
   std::map<std::string, std::set<auth::Acl>> markers_;  // by user
   std::optional<base::Instant> markers_at_;
-  std::optional<base::Instant> no_tenants_at_;
 };
 
 }  // namespace kube

@@ -1,5 +1,6 @@
 // This part of Control counts topics and partitions for the limits of namespaces.
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "common/base/timed_uuid.h"
@@ -33,9 +34,9 @@ io::Task<std::expected<Control::PartitionCounts, std::string>> Control::partitio
   co_return out;
 }
 
-bool Control::is_older(const std::string& topic, base::WallMs age) const {
+std::optional<base::WallMs> Control::age_of(const std::string& topic) const {
   const auto at = listed_.find(topic);
-  return at != listed_.end() && (!at->second.age || *at->second.age > age);
+  return at == listed_.end() ? 0 : at->second.age;
 }
 
 void Control::reserve(const std::string& topic, std::int32_t partitions) {
@@ -54,9 +55,11 @@ void Control::send_listing(Waiting<std::monostate, ControlResult> waiting, const
         if (!reply) return fail_all(waiting, reply.error());
         for (const auto& each : reply->topics()) {
           if (each.internal()) continue;
-          const auto age = [&](base::WallMs created) { return reply->now_ms() - created; };
-          listed[each.name()] = {each.partitions_size(),
-                                 base::time_of(uuid_of(each.topic_id())).transform(age)};
+          ListedTopic& topic = listed[each.name()] = {.partitions = each.partitions_size()};
+          if (reply->now_ms() == 0) continue;
+          const auto created = base::time_of(uuid_of(each.topic_id()));
+          topic.age =
+              created ? reply->now_ms() - *created : std::numeric_limits<base::WallMs>::max();
         }
         if (reply->has_more() && !reply->topics().empty()) {
           const std::string& last = reply->topics().rbegin()->name();

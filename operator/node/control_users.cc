@@ -36,15 +36,6 @@ io::Task<std::expected<UserSeen, std::string>> Control::user(std::string name) {
   co_return out;
 }
 
-io::Task<std::expected<UserSeen, std::string>> Control::tenant_records(bool may_be_old) {
-  if (may_be_old && no_tenants_at_ && executor_.now() - *no_tenants_at_ < kMarkersTtl)
-    co_return UserSeen();
-  no_tenants_at_.reset();
-  auto out = co_await describe_user(std::string(kTenantsUser));
-  if (may_be_old && out && out->acls.empty()) no_tenants_at_ = executor_.now();
-  co_return out;
-}
-
 io::Task<std::expected<std::vector<UserMarker>, std::string>> Control::user_markers() {
   const auto owner = co_await describe_user(std::string(kMarkerUser));
   if (!owner) co_return std::unexpected(owner.error());

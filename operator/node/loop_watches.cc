@@ -67,7 +67,7 @@ void Operator::follow_routes(const Json& cluster) {
 // These watches are not optional, so no User is planned before they are complete.
 void Operator::follow_namespaces(const Json& cluster) {
   if (follower_of(kNamespaceCas, meta_namespace(cluster)) != nullptr ||
-      !tenants_of(caches_, cluster).depends_on_records())
+      !tenants_of(caches_, cluster).grants_prefixes())
     return;
   if (config_.namespaces.empty()) follow(kNamespaceCas, "", "");
   for (const std::string& ns : config_.namespaces) follow(kNamespaceCas, ns, "");
@@ -75,7 +75,7 @@ void Operator::follow_namespaces(const Json& cluster) {
 
 void Operator::namespace_changed() {
   caches_.clusters.each([&](const Json& cluster) {
-    if (tenants_of(caches_, cluster).depends_on_records())
+    if (tenants_of(caches_, cluster).grants_prefixes())
       sweep_soon(meta_namespace(cluster), meta_name(cluster));
   });
 }

@@ -52,7 +52,7 @@ class TestCluster {
   std::map<std::string, Topic> topics;
   std::map<std::string, std::string> configs;
   std::int32_t feature_version = 0;  // It is not reported unless a test sets it.
-  std::int64_t now_ms = 0;           // It is the time of the controllers' clock.
+  std::int64_t now_ms = 86'400'000;  // The controllers' clock. Earlier releases send 0.
   std::string bucket_record;         // It is a serialized BucketRecord, or empty.
   // A test may answer the methods that this class does not know.
   std::function<std::string(const std::string& method, const std::string& request)> other_methods;

@@ -198,6 +198,23 @@ def overlapping(world, namespace):
         expect(run_script(world, pay, READ, "pay-prod-cards", "pay-b"), "TOPIC_AUTHORIZATION_FAILED")
 
 
+def changed_separator(world, namespace):
+    """A tenant's topics stay private when a new separator puts them under the prefix of another."""
+    def grant(separator):
+        return {"userNamespaces": [{"name": "*", "prefix": "{namespace}" + separator}]}
+
+    create_cluster(world, namespace, security=grant("."), **SMALL)
+    world.await_settled(namespace, "demo")
+    cluster = {"name": "demo", "namespace": namespace}
+    with world.namespace("acc") as outer, world.namespace("acc-prod") as inner:
+        world.user(inner, "app", clusterRef=cluster, rights={"produce": ["acc-prod.*"]})
+        expect(try_client(world, inner, "app", "acc-prod.cards"), "written")
+        patch(world, namespace, {"security": grant("-")})
+        world.user(outer, "app", clusterRef=cluster, rights=dict.fromkeys(("produce", "consume", "groups"), ["acc-*"]))
+        expect(try_client(world, outer, "app", "acc-orders"), "written")
+        expect(run_script(world, outer, READ, "acc-prod.cards", "acc-a"), "TOPIC_AUTHORIZATION_FAILED")
+
+
 def caps(world, namespace):
     """A tenant's Users share its quotas, and cannot add partitions through Kafka's API once that is closed."""
     with world.namespace(namespace + "-pay") as pay:
@@ -269,6 +286,7 @@ TENANTS = (
     ("uninstalled", uninstalled),
     ("guest-topics", guest_topics),
     ("overlapping", overlapping),
+    ("changed-separator", changed_separator),
     ("caps", caps),
     ("secrets", secrets),
 )

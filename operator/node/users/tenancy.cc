@@ -1,7 +1,6 @@
 #include "operator/node/users/tenancy.h"
 
 #include <algorithm>
-#include <limits>
 #include <map>
 #include <set>
 #include <utility>
@@ -31,7 +30,6 @@ bool has_settled_name(const Json& resource) {
 // Kubernetes gives a new namespace its ConfigMap a moment later, and clocks differ.
 constexpr base::WallMs kNamespaceDelayMs = 3'000;
 constexpr base::WallMs kSkewMs = 60'000;
-constexpr base::WallMs kRoundingMs = 1'000;  // The API server's times are whole seconds.
 
 base::WallMs creation_time(const Json& object) {
   return parse_timestamp(text_at(object, {"metadata", "creationTimestamp"})).value_or(0);
@@ -64,8 +62,9 @@ class Admission {
   // `resource` is null if no resource of a tenant is being planned.
   io::Task<Tenancy> decide(const Json* resource) {
     follow_named_entries();
-    const bool compares = next_.is_compared || tenants().has_wildcard_overlap();
-    if (compares && (resource == nullptr || !has_settled_name(*resource))) co_await reserve();
+    const bool compares = next_.is_compared ? resource == nullptr || !has_settled_name(*resource)
+                                            : tenants().has_wildcard_overlap();
+    if (compares) co_await reserve();
     if (resource == nullptr) co_await release();
     if (resource != nullptr && next_ == out_.seen) co_await record(resource);
     for (const PrefixClaim& each : next_.recorded) next_.declined.erase(each);
@@ -98,7 +97,8 @@ class Admission {
     std::erase_if(unseen, [&](const PrefixClaim& each) {
       return next_.reserved.contains(each) && !next_.declined.contains(each);
     });
-    std::vector<Json> working = unseen.empty() ? std::vector<Json>() : resources();
+    std::vector<Json> working =
+        unseen.empty() && next_.is_compared ? std::vector<Json>() : resources();
     std::erase_if(working, [](const Json& each) { return !is_established(each); });
     for (const Json& each : working) {
       for (const PrefixClaim& claim : before.open_claims(meta_namespace(each))) {
@@ -114,7 +114,7 @@ class Admission {
         next_.reserved.insert(claim);
         next_.declined.erase(claim);
       } else if (next_.declined.insert(claim).second && next_.is_compared) {
-        const auto older = co_await older_than(claim.name_space, kSkewMs, *topics);
+        const auto older = co_await older_than(claim.name_space, *topics);
         // Younger topics may have been meant for either namespace.
         if (!known.why_not_admitted(claim, "", working, older)) next_.reserved.insert(claim);
       }
@@ -138,16 +138,12 @@ class Admission {
     }
   }
 
-  // The claim has given rights without a record, as during a rollback of the operator. If another
-  // tenant had topics there first, both may now have records under the prefix.
+  // The claim has given rights without a record, as during a rollback of the operator. A tenant
+  // whose recorded prefix covers it had rights there too, so its topics may be either's.
   io::Task<void> record_use(PrefixClaim claim) {
-    auto topics = co_await topics_of(claim);
+    const auto topics = co_await topics_of(claim);
     if (!topics) co_return;
-    const Tenants known = tenants();
-    const auto is_taken = [&] { return known.why_not_admitted(claim, "", {}, *topics); };
-    if (is_taken() && !next_.declined.contains(claim))
-      topics = co_await older_than(claim.name_space, kRoundingMs, *topics);
-    if (is_taken()) {
+    if (tenants().why_not_admitted(claim, "", {}, *topics)) {
       next_.reserved.insert(claim);
       next_.declined.insert(claim);
     } else {
@@ -179,9 +175,10 @@ class Admission {
   }
 
   // Whether the resource has had rights under the prefix without a record, as under an earlier
-  // release. After the first comparison, it may also have worked under another prefix.
+  // release. Once there are records, it may also have worked under another prefix.
   io::Task<bool> has_used(const Json* resource, PrefixClaim claim) {
-    if (!is_established(*resource) || !next_.is_compared) co_return is_established(*resource);
+    if (!is_established(*resource)) co_return false;
+    if (!next_.is_compared && next_.earlier.empty()) co_return true;
     if (find(*resource, {"status", "topicId"}) != nullptr)
       co_return topic_name(*resource).starts_with(claim.prefix);
     const std::string name = text_at(*resource, {"status", "username"});
@@ -194,9 +191,9 @@ class Admission {
     });
   }
 
-  // Returns those of `topics` that existed at least `margin` before the namespace.
-  io::Task<std::set<std::string>> older_than(std::string ns, base::WallMs margin,
-                                             std::set<std::string> topics) {
+  // Returns those of `topics` that existed well before the namespace. If the controllers do not
+  // tell ages, only a namespace that has just been created is known to be younger.
+  io::Task<std::set<std::string>> older_than(std::string ns, std::set<std::string> topics) {
     const auto age = co_await age_of_namespace(&sources_.api, &cluster_, ns);
     if (!age && age.error().is_transient()) {
       out_.error = "cannot read the namespace " + ns + ": " + age.error().to_string();
@@ -204,8 +201,10 @@ class Admission {
       sources_.diag.warn("users", "cannot tell whether topics are older than a new namespace",
                          {{"namespace", ns}, {"error", age.error().to_string()}});
     }
-    const base::WallMs least = age ? *age + margin : std::numeric_limits<base::WallMs>::max();
-    std::erase_if(topics, [&](const std::string& each) { return !control_.is_older(each, least); });
+    std::erase_if(topics, [&](const std::string& each) {
+      const auto its_age = control_.age_of(each);
+      return !age || (its_age ? *its_age <= *age + kSkewMs : *age > kNamespaceDelayMs);
+    });
     co_return topics;
   }
 
@@ -283,16 +282,14 @@ io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonP
   const std::string& home = names.name_space();
   const std::string ns = resource ? meta_namespace(*resource) : home;
   if ((resource && ns == home) || is_unsecured(sources->caches, *cluster)) co_return Tenancy();
-  const Tenants granted = tenants_of(sources->caches, *cluster);
-  if (!granted.depends_on_records()) co_return Tenancy();
+  if (!tenants_of(sources->caches, *cluster).grants_prefixes()) co_return Tenancy();
   const auto control = sources->observer.control(home, names.cluster());
   if (!control) co_return Tenancy{.error = sources->observer.why_no_control(home, names.cluster())};
-  const auto records = co_await control->tenant_records(!granted.keeps_records());
+  const auto records = co_await control->describe_user(std::string(kTenantsUser));
   if (!records) co_return Tenancy{.error = records.error()};
   const TenantsSeen stored = stored_tenants(*records);
   const JsonPtr saved = sources->caches.config_maps.find(home, names.saved_state());
   const Json spec = spec_in_force(*cluster, saved.get()).fields;
-  if (!Tenants(spec, home, stored).keeps_records()) co_return Tenancy();
   if (sources->listing_of(kNamespaceCas, ns) != Listing::kComplete)
     co_return Tenancy{.error = "the operator has not listed the namespaces yet"};
   Admission first(*sources, *control, names, spec, stored);

@@ -25,7 +25,7 @@ struct Tenancy {
 // Returns the grants of the Cluster's spec in force.
 Tenants tenants_of(const Caches& caches, const Json& cluster, TenantsSeen seen = {});
 
-// It asks the controllers only if a grant can depend on their records. Without a `resource`, it
+// It asks the controllers only if the Cluster grants a prefix. Without a `resource`, it
 // also releases the namespaces that are gone.
 io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonPtr resource);
 // A new Topic in the Cluster's own namespace waits until a namespace that was created with it has

@@ -55,6 +55,43 @@ TEST_F(GuestUsers, CannotReadATopicOfUnknownAge) {
   EXPECT_FALSE(may_read("pay-us_app", "pay-us-cards"));
 }
 
+// Goal: controllers of an earlier release tell no ages. A tenant keeps its topics from a namespace
+// that has just been created, but not from one that the operator sees late.
+TEST_F(GuestUsers, CannotReadATopicThatOldControllersCannotDate) {
+  nodes.cluster("n", "demo").now_ms = 0;
+  apply_guest("pay", "app");
+  start_all();
+  for (const char* name : {"pay-eu-cards", "pay-us-cards"}) create_topic(name);
+  create_namespace("pay-eu");
+  create_namespace("pay-us", seconds(10));
+  world.run_for(seconds(5));
+  EXPECT_TRUE(may_read("pay_app", "pay-eu-cards"));
+  EXPECT_FALSE(may_read("pay_app", "pay-us-cards"));
+}
+
+// Goal: topics from the time of prefixes that could not overlap stay private under ones that do,
+// also if their namespace is gone.
+TEST_F(GuestUsers, CannotReadWhatAnotherSeparatorLeavesBehind) {
+  Json& prefix = cluster["security"]["userNamespaces"][0]["prefix"];
+  prefix = "{namespace}.";
+  for (const std::string ns : {"pay", "pay-eu", "pay-us"}) {
+    create_namespace(ns);
+    apply_guest(ns, "app", {{"acls", {{"consume", {ns + ".*"}}}}});
+  }
+  start_all();
+  for (const char* name : {"pay-eu.cards", "pay-us.cards"}) create_topic(name);
+  server.remove(kUsers, "pay-us", "app");
+  server.remove(kConfigMaps, "pay-us", "kube-root-ca.crt");
+  world.run_for(seconds(3));
+  prefix = "{namespace}-";
+  apply_cluster("demo", cluster);
+  apply_guest("pay", "new");
+  EXPECT_FALSE(until(
+      [&] { return may_read("pay_new", "pay-eu.cards") || may_read("pay_new", "pay-us.cards"); },
+      seconds(20)));
+  EXPECT_TRUE(may_read("pay_new", "pay-orders"));
+}
+
 // Goal: removing the entry * hands no topics to a named entry that remains, also after a restart.
 // That tenant keeps its groups under the prefix of a namespace that never used the Cluster.
 TEST_F(GuestUsers, CannotReadWhatTheWildcardLeavesBehind) {
@@ -78,8 +115,8 @@ TEST_F(GuestUsers, CannotReadWhatTheWildcardLeavesBehind) {
   EXPECT_TRUE(until([&] { return may_read("pay_app", "pay-prod-cards"); }, seconds(320)));
 }
 
-// Goal: prefixes that cannot overlap need no records. A named prefix within another one stays
-// private when its entry is removed, until the records are deleted by hand.
+// Goal: a named prefix within another one stays private when its entry is removed, until the
+// records are deleted by hand.
 TEST_F(GuestUsers, CannotReadWhatANestedEntryLeavesBehind) {
   cluster["security"]["userNamespaces"][0]["prefix"] = "{namespace}.";
   apply_guest("pay", "app", {{"acls", {{"consume", {"pay.*"}}}}});
@@ -87,7 +124,6 @@ TEST_F(GuestUsers, CannotReadWhatANestedEntryLeavesBehind) {
   const auto is_record = [](const auth::Acl& each) {
     return each.principal == "User:moldau.dev/tenants";
   };
-  EXPECT_TRUE(std::ranges::none_of(access.acls, is_record));
   name_namespaces({{"hr", "pay.hr."}});
   create_topic("pay.hr.salaries");
   name_namespaces({});
@@ -112,9 +148,9 @@ TEST_F(GuestUsers, CannotReadWhatACoveringEntryLeavesBehind) {
   EXPECT_FALSE(until([&] { return may_read("pay-eu_app", "pay-eu.orders"); }, seconds(20)));
 }
 
-// Goal: after a rollback, a tenant that joined meanwhile keeps its topics. If another tenant had
-// topics there first, neither gets them. Method: the test grants what an earlier release would,
-// to Users that have lost their finalizers.
+// Goal: after a rollback, nobody gets the topics that two tenants could write to. A tenant that
+// joined meanwhile keeps a prefix without topics. Method: the test grants what an earlier release
+// would, to Users that have lost their finalizers.
 TEST_F(GuestUsers, GetNoTopicsOfOthersFromARollback) {
   apply_guest("pay", "app");
   start_all();
@@ -124,10 +160,10 @@ TEST_F(GuestUsers, GetNoTopicsOfOthersFromARollback) {
   ASSERT_TRUE(until_reason("pay-old", "app", "NotAllowed"));
   uninstall();
   for (const char* ns : {"pay-eu", "pay-us"}) {
-    create_namespace(ns);
+    create_namespace(ns, seconds(600));
     apply_guest(ns, "app");
   }
-  create_topic("pay-us-orders", seconds(5));
+  create_topic("pay-us-orders", seconds(0));
   for (const std::string ns : {"pay-eu", "pay-us", "pay-old"}) {
     server.change(kUsers, ns, "app", [&](Json& user) {
       user["status"].update({{"username", ns + "_app"}, {"secret", "app"}});
@@ -135,12 +171,11 @@ TEST_F(GuestUsers, GetNoTopicsOfOthersFromARollback) {
     access.acls.insert(UserMarker::of(*server.find(kUsers, ns, "app")).acl());
     access.acls.insert({"User:" + ns + "_app", "*", auth::Resource::kTopic, ns + "-",
                         auth::Pattern::kPrefixed, auth::Operation::kRead});
-    create_topic((ns + "-cards").c_str(), seconds(0));
   }
   install();
   world.run_for(seconds(15));
   EXPECT_TRUE(may_read("pay-eu_app", "pay-eu-cards"));
-  for (const char* topic : {"pay-eu-cards", "pay-us-cards", "pay-old-cards"})
+  for (const char* topic : {"pay-eu-cards", "pay-us-orders", "pay-old-orders"})
     EXPECT_FALSE(may_read("pay_app", topic)) << topic;
   EXPECT_FALSE(may_read("pay-us_app", "pay-us-orders") ||
                may_read("pay-old_app", "pay-old-orders"));

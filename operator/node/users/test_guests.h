@@ -36,7 +36,6 @@ class GuestUsers : public Users {
   void create_topic(const char* name, std::chrono::seconds age) {
     base::Random random(1);
     TestCluster& controllers = nodes.cluster("n", "demo");
-    controllers.now_ms = 86'400'000;
     controllers.topics[name] = {base::timed_uuid(controllers.now_ms - 1'000 * age.count(), random),
                                 {{1}}};
   }

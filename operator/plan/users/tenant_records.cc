@@ -36,7 +36,7 @@ std::set<auth::Acl> acls_of(const TenantsSeen& tenants) {
 }  // namespace
 
 TenantsSeen stored_tenants(const UserSeen& seen) {
-  TenantsSeen out;
+  TenantsSeen out{.is_stored = true};
   for (const auth::Acl& each : seen.acls) {
     out.is_compared = out.is_compared || each.name == kCompared;
     for (const auto& [start, claims] : kStates) {

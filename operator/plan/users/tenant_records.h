@@ -18,6 +18,7 @@ struct PrefixClaim {
 
 // What was observed about the tenants for the plan of one resource.
 struct TenantsSeen {
+  bool is_stored = false;  // The records were read from a secured cluster, even if it has none.
   // A claim is recorded before it gives any right. Its namespace then owns all names there.
   std::set<PrefixClaim> recorded;
   // A claim is reserved when its namespace is first seen, which then owns the topics there.
@@ -25,7 +26,7 @@ struct TenantsSeen {
   // The prefix was in use when the claim was first seen. If the claim is also reserved, it is in
   // dispute, and no tenant gets the topics there.
   std::set<PrefixClaim> declined;
-  bool is_compared = false;  // All namespaces have been examined once.
+  bool is_compared = false;  // All namespaces have been examined once, because of an overlap.
   // These claims were recorded before that, so their topics are not open to the examination.
   std::set<PrefixClaim> earlier;
   // These claims give nothing, for the reason in the value. They are not stored.

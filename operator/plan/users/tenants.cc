@@ -116,25 +116,13 @@ Tenants::Tenants(const Json& spec, std::string home, TenantsSeen seen)
     for (const PrefixClaim& each : *claims) owners_[each.prefix].insert(each.name_space);
   }
   wildcard_overlap_ = find_wildcard_overlap();
-  keeps_records_ = has_wildcard_overlap() || seen_.is_compared || !seen_.recorded.empty() ||
-                   std::ranges::any_of(named_claims(),
-                                       [&](const PrefixClaim& each) { return is_covered(each); });
-  if (keeps_records()) return;
-  // Without records, a namespace that one list names also owns what the other's entry * gives it.
-  for (const auto& [named, others] : {std::pair(&users_, &topics_), std::pair(&topics_, &users_)}) {
-    for (const auto& each : *named) {
-      const Json* entry = entry_for(*others, each.first);
-      if (entry != nullptr && each.first != "*")
-        owners_[prefix_of(*entry, each.first)].insert(each.first);
-    }
-  }
 }
 
-bool Tenants::depends_on_records() const {
-  const auto depends = [](const auto& each) {
-    return is_template(each.second) || may_overlap_by_accident(each.second);
+bool Tenants::grants_prefixes() const {
+  const auto has_prefix = [](const auto& each) {
+    return !text_at(each.second, {"prefix"}).empty();
   };
-  return std::ranges::any_of(users_, depends) || std::ranges::any_of(topics_, depends);
+  return std::ranges::any_of(users_, has_prefix) || std::ranges::any_of(topics_, has_prefix);
 }
 
 Json Tenants::grant(const Entries& entries, const std::string& name_space) const {
@@ -171,11 +159,15 @@ std::vector<const Json*> Tenants::entries_for(const PrefixClaim& claim) const {
   return out;
 }
 
+bool Tenants::is_named(const PrefixClaim& claim) const {
+  return std::ranges::any_of(entries_for(claim),
+                             [](const Json* each) { return !is_template(*each); });
+}
+
 // A prefix that the Cluster's owner has spelled out needs no record.
 bool Tenants::is_settled(const PrefixClaim& claim) const {
-  return !keeps_records() || seen_.recorded.contains(claim) ||
-         std::ranges::any_of(entries_for(claim),
-                             [](const Json* each) { return !is_template(*each); });
+  return (!seen_.is_stored && !has_wildcard_overlap()) || seen_.recorded.contains(claim) ||
+         is_named(claim);
 }
 
 bool Tenants::lacks_record(const std::string& name_space, const Json& grant) const {
@@ -272,7 +264,7 @@ std::optional<std::string> Tenants::why_not_admitted(const PrefixClaim& claim,
   return std::nullopt;
 }
 
-// Returns an example of an unnamed namespace to which `wildcard` gives a prefix within `entry`'s.
+// Returns an example of a namespace to which only `wildcard` gives a prefix within `entry`'s.
 std::string Tenants::find_overlap(const Json& entry, const Json& wildcard) const {
   std::vector owners{text_at(entry, {"name"})};
   if (is_template(entry)) {
@@ -283,8 +275,8 @@ std::string Tenants::find_overlap(const Json& entry, const Json& wildcard) const
     const std::string outer = prefix_of(entry, owner);
     for (const std::string& name : namespaces_near(wildcard, outer)) {
       const std::string inner = prefix_of(wildcard, name);
-      if (name != owner && !users_.contains(name) && !topics_.contains(name) &&
-          inner.starts_with(outer))
+      if (name != owner && inner.starts_with(outer) && is_granted({name, inner}) &&
+          !is_named({name, inner}))
         return "The prefix \"" + outer + "\" of a namespace " + owner + " would cover \"" + inner +
                "\" of a namespace " + name +
                ". Use prefixes that cannot overlap, such as \"{namespace}.\" for all namespaces.";
@@ -304,21 +296,6 @@ std::string Tenants::find_wildcard_overlap() const {
     }
   }
   return "";
-}
-
-bool Tenants::is_covered(const PrefixClaim& claim) const {
-  for (const Entries* entries : {&users_, &topics_}) {
-    for (const auto& [name, entry] : *entries) {
-      if (!yields_to_others(entry)) continue;
-      for (const std::string& owner :
-           is_template(entry) ? namespaces_near(entry, claim.prefix) : std::vector{name}) {
-        const std::string outer = prefix_of(entry, owner);
-        if (owner != claim.name_space && outer != claim.prefix && claim.prefix.starts_with(outer))
-          return true;
-      }
-    }
-  }
-  return false;
 }
 
 std::string Tenants::find_named_overlap(bool is_open) const {
@@ -367,8 +344,8 @@ std::string dispute_about(const PrefixClaim& claim) {
   return "The topics that start with \"" + claim.prefix +
          "\" are in dispute, because they may belong to the namespace " + claim.name_space +
          " or to a tenant with a shorter prefix. The Cluster's owner decides with an entry for "
-         "that "
-         "namespace in place of the entry *, even if it has been deleted: this prefix hands the "
+         "that namespace in place of the entry *, even if it has been deleted: this prefix hands "
+         "the "
          "topics over, and another one does not. Set allowNested to false there.";
 }
 

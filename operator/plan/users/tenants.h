@@ -2,7 +2,7 @@
 // belongs to the namespaces with the longest prefix that it starts with, whether userNamespaces or
 // topicNamespaces grants that prefix. This code is pure.
 //
-// An entry * stands for namespaces that the spec does not name. Once prefixes can overlap, the
+// An entry * stands for namespaces that the spec does not name. A secured
 // cluster stores each namespace's claim to each prefix. A claim outlasts its entry and its
 // namespace while it has topics (docs/decisions/0026-user-markers.md).
 #pragma once
@@ -29,11 +29,8 @@ class Tenants {
 
   // Whether the spec alone does not tell which prefixes lie within others.
   bool has_wildcard_overlap() const { return !wildcard_overlap_.empty(); }
-  // Topics outlast the spec, so a cluster that has records keeps them up to date without an
-  // overlap.
-  bool keeps_records() const { return keeps_records_; }
-  // Whether records from the time of an earlier spec would matter to a grant or a warning.
-  bool depends_on_records() const;
+  // Topics outlast the spec, and a later one may overlap them. So every prefix is recorded.
+  bool grants_prefixes() const;
   // Whether the grant, which is one of the namespace's, is still waiting to be recorded.
   bool lacks_record(const std::string& name_space, const Json& grant) const;
   // Returns the claims that only an entry * gives to the namespace, and that are not recorded.
@@ -61,6 +58,7 @@ class Tenants {
 
   Json grant(const Entries& entries, const std::string& name_space) const;
   std::vector<const Json*> entries_for(const PrefixClaim& claim) const;
+  bool is_named(const PrefixClaim& claim) const;
   bool is_settled(const PrefixClaim& claim) const;
   // Whether `inner` would get the names of another namespace's `outer`, which does not share them.
   bool covers(const PrefixClaim& outer, const PrefixClaim& inner) const;
@@ -69,7 +67,6 @@ class Tenants {
                                          const PrefixClaim& claim) const;
   std::string find_overlap(const Json& entry, const Json& wildcard) const;
   std::string find_wildcard_overlap() const;
-  bool is_covered(const PrefixClaim& claim) const;
   std::string find_open_limit() const;
 
   const std::string home_;
@@ -78,7 +75,6 @@ class Tenants {
   Entries topics_;
   std::map<std::string, std::set<std::string>> owners_;  // The key is a prefix.
   std::string wildcard_overlap_;
-  bool keeps_records_ = false;
 };
 
 // Returns what the tenants and the Cluster's owner are told about a claim that is in dispute.

@@ -57,7 +57,7 @@ TEST(Tenants, KeepSubjectsApart) {
               HasSubstr("belong to another namespace"));
 }
 
-// Goal: records are kept whenever two namespaces could overlap. Method: compare with trying all
+// Goal: namespaces are compared whenever two of them could overlap. Method: compare with trying all
 // short names, for every pair of a list of entries.
 TEST(Tenants, NoticeEveryWildcardThatCanOverlap) {
   const std::vector<std::string> prefixes = {"{namespace}",    "{namespace}-",  "{namespace}.",
@@ -76,7 +76,7 @@ TEST(Tenants, NoticeEveryWildcardThatCanOverlap) {
   };
   for (const std::string& first : prefixes) {
     for (const std::string& second : prefixes) {
-      EXPECT_EQ(tenants_of(entry("*", first), entry("*", second)).keeps_records(),
+      EXPECT_EQ(tenants_of(entry("*", first), entry("*", second)).has_wildcard_overlap(),
                 can_overlap(first, first) || can_overlap(first, second) ||
                     can_overlap(second, first) || can_overlap(second, second))
           << first << " and " << second;
@@ -84,14 +84,12 @@ TEST(Tenants, NoticeEveryWildcardThatCanOverlap) {
   }
 }
 
-// Goal: named entries need records only if one lies within a prefix that has to yield to it.
-TEST(Tenants, NoticeNamedPrefixesWithinOthers) {
-  const std::string inner = entry("b", "a.b.");
-  EXPECT_TRUE(tenants_of(entry("a", "a.", kStrict), inner).keeps_records());
-  EXPECT_TRUE(tenants_of(entry("*", "{namespace}."), inner).keeps_records());
-  EXPECT_FALSE(tenants_of(entry("a", "a."), inner).keeps_records());
-  EXPECT_FALSE(tenants_of(entry("a", "a.b.", kStrict), inner).keeps_records());
-  EXPECT_FALSE(tenants_of(entry("*", "{namespace}."), entry("a", "a.b.")).keeps_records());
+// Goal: an entry in one list does not hide what the entry * of the other gives its namespace.
+TEST(Tenants, NoticeAWildcardThatAppliesToANamedNamespace) {
+  const std::string outer = entry("a", "b.", kStrict) + ",";
+  const std::string wildcard = entry("*", "{namespace}.x.");
+  EXPECT_TRUE(tenants_of(outer + entry("b", "c."), wildcard).has_wildcard_overlap());
+  EXPECT_FALSE(tenants_of(outer + entry("b", "b.x."), wildcard).has_wildcard_overlap());
 }
 
 // Goal: the warning names the overlap and a remedy, and safe grants get none.
