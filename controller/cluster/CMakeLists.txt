@@ -21,7 +21,7 @@ moldau_test(cluster_test
     partitions/replica_sizes_test.cc random_cluster.cc random_cluster_directories.cc random_cluster_test.cc
     security/audit_calls_test.cc security/callers_test.cc security/decide_access_test.cc
     tier/decide_alter_bucket_test.cc topics/decide_configs_test.cc topics/decide_topics_test.cc
-    topics/tiering_rules_test.cc tier/decide_topic_restore_test.cc
+    topics/tiering_rules_test.cc topics/topic_clock_test.cc tier/decide_topic_restore_test.cc
     partitions/large_change_test.cc links/groups_ahead_test.cc links/mirror_states_test.cc
     capacity_test.cc health/decide_losses_test.cc health/link_health_test.cc
   DEPS cluster)
