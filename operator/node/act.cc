@@ -314,6 +314,7 @@ bool Actor::told_lately(const std::string& what) {
 }
 
 io::Task<Actor::Result> Actor::emit(EmitEvent action, JsonPtr resource) {
+  if (action.regarding) resource = std::make_shared<const Json>(std::move(*action.regarding));
   if (told_lately(meta_uid(*resource) + " " + action.reason + " " + action.note)) {
     co_return Step::kNothing;
   }

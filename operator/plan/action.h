@@ -100,6 +100,7 @@ struct EmitEvent {
   std::string note;    // at most 1 KiB
   std::optional<ObjectName> related;
   Needs needs;
+  std::optional<Json> regarding;  // The default is the resource that was planned.
   friend bool operator==(const EmitEvent&, const EmitEvent&) = default;
 };
 

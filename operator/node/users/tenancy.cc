@@ -61,9 +61,9 @@ class Admission {
 
   // `resource` is null if no resource of a tenant is being planned.
   io::Task<Tenancy> decide(const Json* resource) {
-    follow_named_entries();
+    co_await follow_named_entries();
     const bool compares = next_.is_compared ? resource == nullptr || !has_settled_name(*resource)
-                                            : tenants().has_wildcard_overlap();
+                                            : tenants().has_template();
     if (compares) co_await reserve();
     if (resource == nullptr) co_await release();
     if (resource != nullptr && next_ == out_.seen) co_await record(resource);
@@ -79,11 +79,36 @@ class Admission {
  private:
   // A named entry is recorded, so that its topics stay private when it is removed. One with another
   // prefix ends a dispute in favour of the covering tenant.
-  void follow_named_entries() {
+  io::Task<void> follow_named_entries() {
     const Tenants known = tenants();
-    next_.recorded.merge(known.named_claims());
+    for (const PrefixClaim& each : known.named_claims()) {
+      if (!out_.seen.owns_topics(each)) co_await report_handover(each);
+      next_.recorded.insert(each);
+    }
     for (const PrefixClaim& each : next_.declined) {
       if (known.is_replaced(each)) next_.reserved.erase(each);
+    }
+  }
+
+  // A named entry takes effect as it is written, but its author may not have known the topics.
+  io::Task<void> report_handover(PrefixClaim claim) {
+    const auto topics = co_await topics_of(claim);
+    if (!topics) co_return;
+    for (const std::string& topic : *topics) {
+      const auto owner = out_.seen.owner_of(topic);
+      if (!owner || owner->name_space == claim.name_space ||
+          !claim.prefix.starts_with(owner->prefix))
+        continue;
+      out_.events.push_back({.type = EmitEvent::Type::kWarning,
+                             .reason = "TopicsHandedOver",
+                             .action = "Reconcile",
+                             .note = "The entry for the namespace " + claim.name_space +
+                                     " gives it topics of the namespace " + owner->name_space +
+                                     ", such as " + topic +
+                                     ". If you did not mean that, change the "
+                                     "entry's prefix \"" +
+                                     claim.prefix + "\"."});
+      co_return;
     }
   }
 
@@ -268,6 +293,7 @@ void Tenancy::amend(bool has_failed, Plan& plan) const {
   if (is_early) plan = {.look_again = std::chrono::seconds(1)};
   if (!record) return;
   if (!has_failed) plan = {};
+  plan.actions.insert(plan.actions.end(), events.begin(), events.end());
   plan.actions.emplace_back(*record);
 }
 
@@ -298,7 +324,9 @@ io::Task<Tenancy> observe_tenants(const Sources* sources, JsonPtr cluster, JsonP
   // The list of topics can be seconds old, and a change of the records hands topics over.
   control->forget_counts();
   Admission second(*sources, *control, names, spec, stored);
-  co_return co_await second.decide(resource.get());
+  out = co_await second.decide(resource.get());
+  for (EmitEvent& each : out.events) each.regarding = *cluster;
+  co_return out;
 }
 
 io::Task<Tenancy> observe_tenants_of_topic(const Sources* sources, JsonPtr cluster, JsonPtr topic) {

@@ -15,6 +15,7 @@ struct Tenancy {
   TenantsSeen seen;
   std::string error;  // If it is set, `seen` is incomplete, and the plan must change nothing.
   std::optional<AlterUser> record;  // The records of the tenants have to change first.
+  std::vector<EmitEvent> events;    // They report what `record` hands over.
   bool is_early = false;            // The plan has to wait for a moment.
 
   // Adds the wait or `record` to a plan that was made with `error`. Only a failure is worth a

@@ -70,7 +70,7 @@ TEST_F(GuestUsers, CannotReadATopicThatOldControllersCannotDate) {
 }
 
 // Goal: topics from the time of prefixes that could not overlap stay private under ones that do,
-// also if their namespace is gone.
+// also if their namespace is gone or has never had a resource.
 TEST_F(GuestUsers, CannotReadWhatAnotherSeparatorLeavesBehind) {
   Json& prefix = cluster["security"]["userNamespaces"][0]["prefix"];
   prefix = "{namespace}.";
@@ -78,8 +78,10 @@ TEST_F(GuestUsers, CannotReadWhatAnotherSeparatorLeavesBehind) {
     create_namespace(ns);
     apply_guest(ns, "app", {{"acls", {{"consume", {ns + ".*"}}}}});
   }
+  create_namespace("pay-uk");
   start_all();
-  for (const char* name : {"pay-eu.cards", "pay-us.cards"}) create_topic(name);
+  const std::vector topics{"pay-eu.cards", "pay-us.cards", "pay-uk.cards"};
+  for (const char* name : topics) create_topic(name);
   server.remove(kUsers, "pay-us", "app");
   server.remove(kConfigMaps, "pay-us", "kube-root-ca.crt");
   world.run_for(seconds(3));
@@ -87,9 +89,27 @@ TEST_F(GuestUsers, CannotReadWhatAnotherSeparatorLeavesBehind) {
   apply_cluster("demo", cluster);
   apply_guest("pay", "new");
   EXPECT_FALSE(until(
-      [&] { return may_read("pay_new", "pay-eu.cards") || may_read("pay_new", "pay-us.cards"); },
+      [&] {
+        return std::ranges::any_of(topics, [&](auto* each) { return may_read("pay_new", each); });
+      },
       seconds(20)));
   EXPECT_TRUE(may_read("pay_new", "pay-orders"));
+}
+
+// Goal: the Cluster is warned when a named entry takes topics of another tenant, and only then.
+TEST_F(GuestUsers, GetOthersTopicsFromANamedEntryOnlyWithAWarning) {
+  apply_guest("pay", "app");
+  create_namespace("pay-us");
+  start_all();
+  for (const char* name : {"pay-eu.cards", "pay-us-cards"}) create_topic(name);
+  cluster["security"]["userNamespaces"][0]["prefix"] = "{namespace}.";
+  name_namespaces({{"pay-eu", "pay-eu."}, {"pay-us", "pay-us"}, {"pay-uk", "pay-uk."}});
+  std::erase_if(server.events,
+                [](const Json& each) { return each["reason"] != "TopicsHandedOver"; });
+  ASSERT_EQ(server.events.size(), 1U);
+  EXPECT_EQ(text_at(server.events[0], {"regarding", "name"}), "demo");
+  EXPECT_THAT(text_at(server.events[0], {"note"}),
+              HasSubstr("namespace pay, such as pay-eu.cards."));
 }
 
 // Goal: removing the entry * hands no topics to a named entry that remains, also after a restart.
@@ -290,6 +310,38 @@ TEST_F(GuestUsers, CannotReadWhatAnEntryLeavesBehind) {
   nodes.cluster("n", "demo").topics.clear();
   world.run_for(seconds(320));
   EXPECT_TRUE(may_read("pay_app", "pay-eu-cards") && may_read("pay_app", "pay-hr-salaries"));
+}
+
+// Goal: a claim that is refused in one list lifts no denial from a shorter prefix in the other.
+TEST_F(GuestUsers, GetNoTopicsFromAShorterPrefixInTheOtherList) {
+  Json& entries = cluster["security"]["userNamespaces"];
+  entries = Json::parse(R"([{"name": "legacy", "prefix": "hr."}])");
+  start_all();
+  world.run_for(seconds(3));
+  create_topic("hr.pay");
+  entries = Json::parse(R"([{"name": "*", "prefix": "{namespace}"}])");
+  cluster["topicNamespaces"] = Json::parse(R"([{"name": "*", "prefix": "{namespace}."}])");
+  apply_cluster("demo", cluster);
+  world.run_for(seconds(3));
+  create_namespace("hr");
+  apply_guest("hr", "app", {{"acls", {{"consume", {"hr*"}}}}});
+  EXPECT_FALSE(until([&] { return may_read("hr_app", "hr.pay"); }, seconds(20)));
+  EXPECT_TRUE(may_read("hr_app", "hr-leave"));
+}
+
+// Goal: a tenant that may use nested prefixes does not lose one that it has kept.
+TEST_F(GuestUsers, GetNoTopicsFromAnEntryThatAllowsNestedPrefixes) {
+  apply_guest("pay", "app");
+  start_all();
+  create_topic("pay-eu-orders", seconds(600));
+  create_namespace("pay-eu");
+  apply_guest("pay-eu", "app");
+  ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
+  cluster["security"]["userNamespaces"].push_back(
+      {{"name", "pay"}, {"prefix", "pay-"}, {"allowNested", true}});
+  apply_cluster("demo", cluster);
+  EXPECT_FALSE(until([&] { return may_read("pay-eu_app", "pay-eu-orders"); }, seconds(320)));
+  EXPECT_TRUE(may_read("pay_app", "pay-eu-orders"));
 }
 
 // Goal: a tenant that has kept a prefix also keeps the topics that it creates there later.

@@ -35,6 +35,18 @@ std::set<auth::Acl> acls_of(const TenantsSeen& tenants) {
 
 }  // namespace
 
+std::optional<PrefixClaim> TenantsSeen::owner_of(const std::string& topic) const {
+  std::optional<PrefixClaim> out;
+  for (const auto* claims : {&recorded, &reserved}) {
+    for (const PrefixClaim& each : *claims) {
+      if (topic.starts_with(each.prefix) && (!out || each.prefix.size() > out->prefix.size()) &&
+          owns_topics(each))
+        out = each;
+    }
+  }
+  return out;
+}
+
 TenantsSeen stored_tenants(const UserSeen& seen) {
   TenantsSeen out{.is_stored = true};
   for (const auth::Acl& each : seen.acls) {

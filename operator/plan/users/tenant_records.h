@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -26,7 +27,7 @@ struct TenantsSeen {
   // The prefix was in use when the claim was first seen. If the claim is also reserved, it is in
   // dispute, and no tenant gets the topics there.
   std::set<PrefixClaim> declined;
-  bool is_compared = false;  // All namespaces have been examined once, because of an overlap.
+  bool is_compared = false;  // All namespaces have been examined once, for an entry *.
   // These claims were recorded before that, so their topics are not open to the examination.
   std::set<PrefixClaim> earlier;
   // These claims give nothing, for the reason in the value. They are not stored.
@@ -35,6 +36,11 @@ struct TenantsSeen {
   bool is_disputed(const PrefixClaim& claim) const {
     return reserved.contains(claim) && declined.contains(claim);
   }
+  bool owns_topics(const PrefixClaim& claim) const {
+    return recorded.contains(claim) || (reserved.contains(claim) && !declined.contains(claim));
+  }
+  // Returns the claim with the longest prefix among those that own the topic.
+  std::optional<PrefixClaim> owner_of(const std::string& topic) const;
   friend bool operator==(const TenantsSeen&, const TenantsSeen&) = default;
 };
 

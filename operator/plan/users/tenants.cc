@@ -1,6 +1,7 @@
 #include "operator/plan/users/tenants.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "operator/plan/labels.h"
@@ -118,6 +119,12 @@ Tenants::Tenants(const Json& spec, std::string home, TenantsSeen seen)
   wildcard_overlap_ = find_wildcard_overlap();
 }
 
+bool Tenants::has_template() const {
+  return std::ranges::any_of(
+      std::array{entry_for(users_, "*"), entry_for(topics_, "*")},
+      [](const Json* each) { return each != nullptr && is_template(*each); });
+}
+
 bool Tenants::grants_prefixes() const {
   const auto has_prefix = [](const auto& each) {
     return !text_at(each.second, {"prefix"}).empty();
@@ -137,7 +144,7 @@ Json Tenants::grant(const Entries& entries, const std::string& name_space) const
   for (auto at = owners_.upper_bound(prefix); at != owners_.end() && at->first.starts_with(prefix);
        ++at) {
     const auto& [inner, owners] = *at;
-    if (owners.contains(name_space) || is_granted({name_space, inner})) continue;
+    if (owns_topics({name_space, inner})) continue;
     bool is_tenant = false;
     for (const std::string& owner : owners) {
       is_tenant = is_tenant || is_settled({owner, inner});
@@ -168,6 +175,11 @@ bool Tenants::is_named(const PrefixClaim& claim) const {
 bool Tenants::is_settled(const PrefixClaim& claim) const {
   return (!seen_.is_stored && !has_wildcard_overlap()) || seen_.recorded.contains(claim) ||
          is_named(claim);
+}
+
+// A claim that is refused or in dispute owns nothing, although an entry grants it.
+bool Tenants::owns_topics(const PrefixClaim& claim) const {
+  return seen_.owns_topics(claim) || (is_granted(claim) && is_settled(claim));
 }
 
 bool Tenants::lacks_record(const std::string& name_space, const Json& grant) const {
@@ -204,12 +216,13 @@ bool Tenants::is_replaced(const PrefixClaim& claim) const {
   return !is_granted(claim) && (replaces(users_) || replaces(topics_));
 }
 
+// A prefix that a tenant has kept stays its own if it is later allowed to use nested ones.
 bool Tenants::covers(const PrefixClaim& outer, const PrefixClaim& inner) const {
   const auto entries = entries_for(outer);
   return outer.name_space != inner.name_space && inner.prefix.starts_with(outer.prefix) &&
-         (entries.empty() || std::ranges::any_of(entries, [](const Json* each) {
-            return may_overlap_by_accident(*each);
-          }));
+         (entries.empty() || seen_.declined.contains(inner) ||
+          std::ranges::any_of(entries,
+                              [](const Json* each) { return may_overlap_by_accident(*each); }));
 }
 
 // Before the first examination, a topic may be younger than the namespace that has its prefix.

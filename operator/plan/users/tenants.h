@@ -29,6 +29,8 @@ class Tenants {
 
   // Whether the spec alone does not tell which prefixes lie within others.
   bool has_wildcard_overlap() const { return !wildcard_overlap_.empty(); }
+  // Whether an entry * gives each namespace a prefix of its own.
+  bool has_template() const;
   // Topics outlast the spec, and a later one may overlap them. So every prefix is recorded.
   bool grants_prefixes() const;
   // Whether the grant, which is one of the namespace's, is still waiting to be recorded.
@@ -60,6 +62,7 @@ class Tenants {
   std::vector<const Json*> entries_for(const PrefixClaim& claim) const;
   bool is_named(const PrefixClaim& claim) const;
   bool is_settled(const PrefixClaim& claim) const;
+  bool owns_topics(const PrefixClaim& claim) const;
   // Whether `inner` would get the names of another namespace's `outer`, which does not share them.
   bool covers(const PrefixClaim& outer, const PrefixClaim& inner) const;
   // Returns the namespace from which `claim` would take one of `topics`.
