@@ -329,6 +329,21 @@ TEST_F(GuestUsers, GetNoTopicsFromAShorterPrefixInTheOtherList) {
   EXPECT_TRUE(may_read("hr_app", "hr-leave"));
 }
 
+// Goal: a namespace gets no topic that is in dispute when its prefix grows longer.
+TEST_F(GuestUsers, GetNoDisputedTopicsFromALongerPrefix) {
+  Json& prefix = cluster["security"]["userNamespaces"][0]["prefix"];
+  prefix = "{namespace}";
+  apply_guest("pay", "app");
+  start_all();
+  create_topic("pay-eu-orders", seconds(0));
+  create_namespace("pay-eu");
+  apply_guest("pay-eu", "app");
+  ASSERT_TRUE(until_reason("pay-eu", "app", "NotAllowed"));
+  prefix = "{namespace}-";
+  apply_cluster("demo", cluster);
+  EXPECT_FALSE(until([&] { return may_read("pay-eu_app", "pay-eu-orders"); }, seconds(20)));
+}
+
 // Goal: a tenant that may use nested prefixes does not lose one that it has kept.
 TEST_F(GuestUsers, GetNoTopicsFromAnEntryThatAllowsNestedPrefixes) {
   apply_guest("pay", "app");

@@ -234,12 +234,15 @@ std::optional<std::string> Tenants::owner_among(const std::set<std::string>& top
     for (std::size_t size = topic.size(); size > 0; --size) {
       const auto at = owners_.find(topic.substr(0, size));
       if (at == owners_.end()) continue;
+      bool is_owned = false;
       for (const std::string& each : at->second) {
         const PrefixClaim outer{each, at->first};
+        // Another prefix of the namespace does not make the topic its own while that is in dispute.
+        is_owned = is_owned || each != claim.name_space || owns_topics(outer);
         if ((seen_.is_compared || seen_.earlier.contains(outer)) && covers(outer, claim))
           return each;
       }
-      break;
+      if (is_owned) break;
     }
   }
   return std::nullopt;
