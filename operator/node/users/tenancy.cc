@@ -10,6 +10,7 @@
 #include "operator/plan/readiness.h"
 #include "operator/plan/status.h"
 #include "operator/plan/topics/topic.h"
+#include "operator/types/user.h"
 
 namespace kube {
 namespace {
@@ -99,15 +100,13 @@ class Admission {
       if (!owner || owner->name_space == claim.name_space ||
           !claim.prefix.starts_with(owner->prefix))
         continue;
-      out_.events.push_back({.type = EmitEvent::Type::kWarning,
-                             .reason = "TopicsHandedOver",
-                             .action = "Reconcile",
-                             .note = "The entry for the namespace " + claim.name_space +
-                                     " gives it topics of the namespace " + owner->name_space +
-                                     ", such as " + topic +
-                                     ". If you did not mean that, change the "
-                                     "entry's prefix \"" +
-                                     claim.prefix + "\"."});
+      out_.events.push_back(
+          {.type = EmitEvent::Type::kWarning,
+           .reason = "TopicsHandedOver",
+           .action = "Reconcile",
+           .note = "The entry for the namespace " + claim.name_space +
+                   " gives it topics of the namespace " + owner->name_space + ", such as " + topic +
+                   ". If you did not mean that, change the prefix \"" + claim.prefix + "\"."});
       co_return;
     }
   }
