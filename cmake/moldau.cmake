@@ -146,7 +146,7 @@ function(moldau_test name)
     set(arg_TIMEOUT 300)
   endif()
   if(CMAKE_CXX_FLAGS MATCHES "fsanitize")
-    math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 8")
+    math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 10")
   endif()
   set(groups other_tests)
   if(name MATCHES "^operator_")  # Under ASan, these take longer than all the others together.

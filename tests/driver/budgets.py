@@ -53,7 +53,7 @@ PARTS = {
     "tsan-cluster": {"cluster@tsan": 900},
     "sanitized-operator": {"operator@asan": 500, "operator@tsan": 500},
     "asan-unit": {"other-unit@asan": 700, "sim@asan": 200},
-    "asan-operator-unit": {"operator-unit@asan": 1800},
+    "asan-operator-unit": {"operator-unit@asan": 2300},
     "clients": {"compare": 1200, "client": 1000, "crash": 200, "security": 400, "examples": 240, "rolling": 120},
     "features": {"link": 600, "tiered": 600, "gateway": 300, "console": 240, "compat": 60, "gateway-fuzz": 80,
                  "large-metadata": 300},
