@@ -54,10 +54,9 @@ class Clients:
         subprocess.run(self.command("client.py", "create", f"{TOPIC},{COPY}", str(PARTITIONS), str(replicas)), check=True,
                        stdin=subprocess.DEVNULL, timeout=60)
 
-    def start(self, writer_settings):
+    def start(self):
         several = TOPIC, str(PARTITIONS)
-        settings = "enable.idempotence=true", *writer_settings
-        self.writers = [self.begin(f"w{i}", "client.py", "write", *several, f"w{i}", *settings)
+        self.writers = [self.begin(f"w{i}", "client.py", "write", *several, f"w{i}", "enable.idempotence=true")
                         for i in range(WRITERS)]
         self.followers = {protocol: [self.begin(f"{protocol}{i}", "client.py", "follow", *several, f"{protocol}{i}", protocol)
                                      for i in range(FOLLOWERS)] for protocol in PROTOCOLS}
@@ -144,7 +143,7 @@ def run(arguments, folder, begin_with, story, settings):
         clients = Clients(network.add(), cluster, folder)
         cluster.start()
         clients.create(3)
-        clients.start(arguments.writer_settings)
+        clients.start()
         log = story(cluster, arguments, dice)
         told = [line for lines in clients.end(clients.writers) for line in lines]
         records = checker.check_log(told, clients.read_all("client.py", TOPIC), PARTITIONS)
@@ -185,7 +184,6 @@ def options():
                         help="chooses the faults, their order and their length, but not the timing of the processes")
     parser.add_argument("--keep", action="store_true", help="keep the folder of the run")
     arguments = parser.parse_args()
-    arguments.writer_settings = ()
     if arguments.disk_mb is None:
         arguments.disk_mb = max(512, int(DISK_MB_A_MINUTE * arguments.minutes))
     return arguments

@@ -36,9 +36,6 @@ DISTURBED = re.compile(r"given|again.*(INVALID_TXN_STATE|INVALID_PRODUCER_ID_MAP
 SETTINGS = {"min.insync.replicas": 3, "message.max.bytes": 2000000, "log.retention.hours": 9000}
 INHERITED = {"min.insync.replicas": "3", "max.message.bytes": "2000000", "retention.ms": str(9000 * 3600 * 1000)}
 STORED = "log.retention.bytes", str(1 << 40)  # This dynamic config is stored for one broker.
-# These releases report a gap after a batch that they have refused, and librdkafka then sends stored batches again.
-# The writers follow the advice of docs/upgrades.md for them.
-REPORT_GAPS = "50d14e5", "f734dc8", "7cd35a5"
 
 
 def check_settings(broker: Any) -> None:
@@ -158,7 +155,6 @@ def upgrade_from(release: str, arguments: argparse.Namespace) -> None:
     if why := machines.possible():
         raise deps.Missing(why)
     arguments.release = os.path.abspath(releases.programs_of(release) if release in releases.RELEASED else release)
-    arguments.writer_settings = ["max.in.flight=1"] if release in REPORT_GAPS else []
     run.say(f"upgrade from {release}")
     run.test(arguments, arguments.release, roll, f"test upgrade --release {release}", SETTINGS)
 
