@@ -101,7 +101,8 @@ Json allow_nested_schema() {
   return boolean(
       "If true, the prefix also covers the longer prefixes of other namespaces. If false, a name "
       "belongs only to the namespaces with the longest matching prefix. The default is false for "
-      "the entry * and for prefixes with {namespace}. Otherwise it is true, with a warning.");
+      "the entry * and for prefixes with {namespace}. Otherwise it is true, with a warning. "
+      "Setting it to true also gives a new namespace the existing topics under its longer prefix.");
 }
 
 Json topic_namespaces_schema() {

@@ -1387,7 +1387,7 @@ spec:
                     items:
                       properties:
                         allowNested:
-                          description: "If true, the prefix also covers the longer prefixes of other namespaces. If false, a name belongs only to the namespaces with the longest matching prefix. The default is false for the entry * and for prefixes with {namespace}. Otherwise it is true, with a warning."
+                          description: "If true, the prefix also covers the longer prefixes of other namespaces. If false, a name belongs only to the namespaces with the longest matching prefix. The default is false for the entry * and for prefixes with {namespace}. Otherwise it is true, with a warning. Setting it to true also gives a new namespace the existing topics under its longer prefix."
                           type: boolean
                         name:
                           description: "The name of the namespace, or * for all."
@@ -1565,7 +1565,7 @@ spec:
                       description: "If false, the namespace's Users cannot create topics, add partitions or change topic configs through Kafka's API, where these limits do not apply. The default is true."
                       type: boolean
                     allowNested:
-                      description: "If true, the prefix also covers the longer prefixes of other namespaces. If false, a name belongs only to the namespaces with the longest matching prefix. The default is false for the entry * and for prefixes with {namespace}. Otherwise it is true, with a warning."
+                      description: "If true, the prefix also covers the longer prefixes of other namespaces. If false, a name belongs only to the namespaces with the longest matching prefix. The default is false for the entry * and for prefixes with {namespace}. Otherwise it is true, with a warning. Setting it to true also gives a new namespace the existing topics under its longer prefix."
                       type: boolean
                     allowedConfigs:
                       description: "If set, Topics may set only these configs, and those that maxRetention and maxRetentionBytes require."
