@@ -15,7 +15,11 @@ add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wthread-safety -Werror 
                     -Wno-missing-field-initializers -fno-omit-frame-pointer)
 # Every source gets these two, so that libraries and programs can share precompiled headers.
 add_compile_options(-fPIE -pthread)
+if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64")
+  add_compile_options(-fsigned-char)  # Nodes of different architectures must compare and hash text alike.
+endif()
 add_link_options(-fuse-ld=lld -Wl,--as-needed)
+add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
 if(NOT CMAKE_CXX_FLAGS MATCHES "fsanitize")
   add_link_options(-Wl,--gc-sections,--icf=safe)  # for the size of the image
 elseif(CMAKE_CXX_FLAGS MATCHES "fsanitize=thread")

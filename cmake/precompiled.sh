@@ -19,7 +19,7 @@ for word in "$@"; do
     -O*) optimization=$word ;;
     -fno-sanitize=*) exec "$@" ;;
     -DMOLDAU_PRECOMPILE_TESTS) options+=("$word" -DGTEST_HAS_PTHREAD=1) ;;
-    -f* | -std=* | -W[a-z][a-z]* | -[DU]_FORTIFY_SOURCE* | -D_GLIBCXX_*) options+=("$word") ;;
+    -f* | -std=* | --target=* | --sysroot=* | -W[a-z][a-z]* | -[DU]_FORTIFY_SOURCE* | -D_GLIBCXX_*) options+=("$word") ;;
     -DMOLDAU_PRECOMPILE_*) sections+=("$word") ;;
   esac
 done

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building and testing need. If none is missing, it does not use the network.
-# usage: prerequisites.sh [--missing] PACKAGE|@GROUP...     --missing only prints the packages that are not installed
+# usage: prerequisites.sh [--missing|--list] PACKAGE|@GROUP...
+# --list only prints the packages, and --missing only those that are not installed.
 # FIRST,SECOND stands for either package. If neither is installed, the first is chosen where apt has it.
 set -euo pipefail
 
 declare -A groups=(
-  [build]="cmake ninja-build ccache clang-19 lld-19 llvm-19 libclang-rt-19-dev pkg-config python3 protobuf-compiler
-    libgtest-dev libgmock-dev librapidcheck-dev libisal-dev liblz4-dev libzstd-dev
+  [libraries]="libgtest-dev libgmock-dev librapidcheck-dev libisal-dev liblz4-dev libzstd-dev
     libsnappy-dev zlib1g-dev libprotobuf-dev libprotoc-dev prometheus-cpp-dev libcpp-httplib-dev libyaml-cpp-dev
     nlohmann-json3-dev libre2-dev libfmt-dev libcli11-dev libgrpc++-dev libssl-dev libjemalloc-dev librdkafka-dev
     libboost-dev libpugixml-dev libpcre2-dev"
@@ -16,18 +16,21 @@ declare -A groups=(
   [kube]="containerd runc nftables containernetworking-plugins iproute2 procps openssl ca-certificates kcat python3-venv
     python3-yaml curl"
 )
+groups[build]="cmake ninja-build ccache clang-19 lld-19 llvm-19 libclang-rt-19-dev pkg-config python3 protobuf-compiler
+  ${groups[libraries]}"
 
 say() { printf 'dev: %s\n' "$*" >&2; }
 die() { say "$@"; exit 1; }
 installed() { [[ $(dpkg-query -W -f='\n${db:Status-Abbrev}' ${1//,/ } 2>/dev/null) == *$'\n'ii* ]]; }
 
 only_list=
-if [ "${1:-}" = --missing ]; then only_list=yes; shift; fi
+if [[ ${1:-} == --missing || ${1:-} == --list ]]; then only_list=$1; shift; fi
 packages=()
 for word in "$@"; do
   if [[ $word == @* ]]; then word=${groups[${word#@}]:?there is no such group of packages}; fi
   packages+=($word)
 done
+if [ "$only_list" = --list ]; then echo "${packages[*]}"; exit 0; fi
 
 if ! command -v dpkg-query >/dev/null; then
   [ -n "$only_list" ] || say "This system has no apt. Install the equivalents of these Debian packages: ${packages[*]}"
