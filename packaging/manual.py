@@ -1,10 +1,13 @@
 """Generates the man pages and the shell completion from the programs' own output."""
 
+import functools
 import gzip
 import re
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
+
+from target import target_of
 
 COMPLETION = {
     "bash": "bash-completion/completions/moldau",
@@ -13,8 +16,9 @@ COMPLETION = {
 }
 
 
+@functools.cache
 def said(program: Path, *words: str) -> str:
-    return subprocess.check_output([program, *words], text=True, env={"HOME": "~"})
+    return subprocess.check_output(target_of(program).command(program, *words), text=True, env={"HOME": "~"})
 
 
 def helps(program: Path, *words: str) -> Iterator[tuple[str, str]]:

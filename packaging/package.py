@@ -3,7 +3,6 @@
 
 import argparse
 import os
-import platform
 import re
 import shutil
 import subprocess
@@ -11,12 +10,13 @@ import sys
 import tempfile
 from pathlib import Path
 
-import manual
-
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent
 sys.path.insert(0, str(ROOT / "operator/image"))
+import inventory  # noqa: E402
+import manual  # noqa: E402
 import programs  # noqa: E402
+from target import Target, target_of  # noqa: E402
 
 PROGRAMS = ["moldau", "moldau-broker", "moldau-controller", "moldau-ask", "moldau-gateway"]
 VERSION = re.findall(r"project\(moldau VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
@@ -54,22 +54,21 @@ def add_programs(binaries: Path, folder: Path) -> None:
             write(folder / name, Path(programs.stripped(str(binaries / name), scratch)).read_bytes(), 0o755)
 
 
-def add_documents(binaries: Path, share: Path) -> None:
+def add_documents(binaries: Path, share: Path, libraries: list[str]) -> None:
+    """`libraries` are the files of other projects that come with the programs."""
+    target = target_of(binaries / "moldau")
     for path, content in manual.files(binaries, VERSION):
         write(share / path, content)
-    licence = ROOT / "LICENSE"
-    write(share / "doc/moldau/copyright", (licence if licence.exists() else HERE / "copyright").read_bytes())
+    write(share / "doc/moldau/copyright", inventory.own_copyright())
     examples = [each for each in ROOT.glob("examples/**/*.*") if "target" not in each.relative_to(ROOT).parts]
-    for page in [ROOT / "README.md", *(ROOT / "docs").rglob("*.md"), *filter(Path.is_file, examples)]:
+    for page in [*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *filter(Path.is_file, examples)]:
         write(share / "doc/moldau" / page.relative_to(ROOT), page.read_bytes())
-    # These are compiled into the programs.
-    headers = ["/usr/include/" + each for each in ("CLI/CLI.hpp", "nlohmann/json.hpp", "boost/beast.hpp")]
-    add_copyrights(headers, share)
-
-
-def add_copyrights(files: list[str], share: Path) -> None:
-    for path, file in programs.copyrights(files).items():
-        write(share / "doc/moldau/libraries" / Path(path).parent.name, Path(file).read_bytes())
+    packages = [*inventory.packages_of(target, libraries), *inventory.compiled_in(target)]
+    for package in packages:
+        write(share / "doc/moldau/libraries" / package.name, package.copyright)
+    for name, text in inventory.licence_texts(packages).items():
+        write(share / "doc/moldau/libraries/common-licenses" / name, text)
+    write(share / "doc/moldau/sbom.cdx.json", inventory.sbom(VERSION, packages))
 
 
 def install(binaries: Path, prefix: Path) -> None:
@@ -80,41 +79,40 @@ def install(binaries: Path, prefix: Path) -> None:
     home = prefix / "lib/moldau"
     add_programs(binaries, home / "programs")
     libraries = programs.libraries([str(binaries / name) for name in PROGRAMS])
-    by_name = {Path(path).name: Path(file) for path, file in libraries.items()}
+    by_name = {Path(path).name: Path(file) for path, file in (libraries | programs.legacy_provider(libraries)).items()}
     loader = by_name.pop(next(name for name in by_name if name.startswith("ld-linux")))
-    # Old PKCS#12 files need this module.
-    by_name["legacy.so"] = by_name["libcrypto.so.3"].parent / "ossl-modules/legacy.so"
     for name, file in by_name.items():
-        if file.exists():
-            write(home / "libraries" / name, file.read_bytes())
+        write(home / "libraries" / name, file.read_bytes())
     for name in PROGRAMS:
         write(home / "loaders" / name / name, loader.read_bytes(), 0o755)
         write(prefix / "bin" / name, filled("launcher.sh", name=name), 0o755)
     for name in PROGRAMS[1:]:
         (home / "loaders/moldau" / name).unlink(missing_ok=True)
         (home / "loaders/moldau" / name).symlink_to(f"../../../../bin/{name}")
-    add_documents(binaries, prefix / "share")
-    add_copyrights(list(libraries.values()), prefix / "share")
+    add_documents(binaries, prefix / "share", list(libraries.values()))
 
 
 def archive(binaries: Path, scratch: Path, out: Path) -> Path:
-    name = f"moldau-{VERSION}-linux-{platform.machine()}"
+    name = f"moldau-{VERSION}-linux-{target_of(binaries / 'moldau').machine}"
     install(binaries, scratch / name)
     made = out / f"{name}.tar.gz"
     subprocess.run(["tar", "--owner=0", "--group=0", "--sort=name", "-C", scratch, "-czf", made, name], check=True)
     return made
 
 
-def depends(scratch: Path, folder: Path) -> str:
+def depends(target: Target, scratch: Path, folder: Path) -> str:
     write(scratch / "debian/control", "Source: moldau\n")  # dpkg-shlibdeps requires this file.
-    found = subprocess.check_output(["dpkg-shlibdeps", "--warnings=0", "-O", *folder.iterdir()], cwd=scratch, text=True)
+    libraries = target.path(f"/usr/lib/{target.machine}-linux-gnu")
+    command = ["dpkg-shlibdeps", "--warnings=0", "-O", f"--admindir={target.database}", f"-l{libraries}"]
+    variables = {"DEB_HOST_ARCH": target.architecture, "DPKG_ADMINDIR": str(target.database)}
+    found = subprocess.check_output([*command, *folder.iterdir()], cwd=scratch, env=os.environ | variables, text=True)
     return found.strip().removeprefix("shlibs:Depends=")
 
 
 def deb(binaries: Path, scratch: Path, out: Path) -> Path:
     tree = scratch / "debian/moldau"
     add_programs(binaries, tree / "usr/bin")
-    add_documents(binaries, tree / "usr/share")
+    add_documents(binaries, tree / "usr/share", [])
     for name, (what, command, config) in SERVICES.items():
         unit = filled("debian/service", name=name, what=what, command=command, config=config, after=AFTER.get(name, ""))
         write(tree / f"lib/systemd/system/{name}.service", unit)
@@ -122,9 +120,10 @@ def deb(binaries: Path, scratch: Path, out: Path) -> Path:
     write(tree / "DEBIAN/conffiles", "".join(f"/etc/moldau/{config}\n" for _, _, config in SERVICES.values()))
     for name in ("postinst", "prerm"):
         write(tree / "DEBIAN" / name, filled(f"debian/{name}"), 0o755)
-    machine = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+    target = target_of(binaries / "moldau")
+    machine = target.architecture
     size = str(sum(each.stat().st_size for each in tree.rglob("*")) // 1024)
-    needed = depends(scratch, tree / "usr/bin")
+    needed = depends(target, scratch, tree / "usr/bin")
     write(
         tree / "DEBIAN/control", filled("debian/control", version=VERSION, machine=machine, size=size, depends=needed)
     )
@@ -158,5 +157,5 @@ def main() -> None:
 if __name__ == "__main__":
     try:
         main()
-    except (OSError, subprocess.CalledProcessError) as error:
+    except (OSError, RuntimeError, subprocess.CalledProcessError) as error:
         sys.exit(f"package: {error}")

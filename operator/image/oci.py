@@ -8,8 +8,11 @@ import hashlib
 import io
 import json
 import os
+import platform
 import stat
 import tarfile
+
+NATIVE = "arm64" if platform.machine() == "aarch64" else "amd64"
 
 
 class Tree:
@@ -25,7 +28,7 @@ class Tree:
             self.entries[path] = (tarfile.REGTYPE, mode, file.read(), "")
 
     def text(self, path, content, mode=0o644):
-        self.entries[path] = (tarfile.REGTYPE, mode, content.encode(), "")
+        self.entries[path] = (tarfile.REGTYPE, mode, content.encode() if isinstance(content, str) else content, "")
 
     def link(self, path, target):
         self.entries[path] = (tarfile.SYMTYPE, 0o777, b"", target)
@@ -60,33 +63,43 @@ def digest(data):
     return "sha256:" + hashlib.sha256(data).hexdigest()
 
 
-def write_archive(path, name, trees, config, architecture="amd64", compression=6):
-    """One image of these layers, the lowest first. `config` is what OCI calls config: User, Entrypoint, Labels ...
-    Returns (digest of the image, bytes of all layers unpacked)."""
-    blobs, unpacked = {}, 0
+def write_archive(path, name, trees, config, compression=6):
+    """One image of these layers for this machine, the lowest first. `config` is what OCI calls config: User,
+    Entrypoint, Labels ... Returns (digest of the image, bytes of all layers unpacked)."""
+    return write_images(path, name, {NATIVE: trees}, config, compression)
+
+
+def write_images(path, name, images, config, compression=6):
+    """Writes an image for each architecture in `images`, which maps it to its layers. Several images get an index, from
+    which a runtime picks its own. Returns the digest of the name, and the unpacked bytes of the largest image."""
+    blobs, unpacked, manifests, for_docker = {}, 0, [], []
+    encode = lambda value: json.dumps(value, sort_keys=True).encode()  # noqa: E731
 
     def blob(media_type, data):
         blobs[digest(data)] = data
         return {"mediaType": media_type, "digest": digest(data), "size": len(data)}
 
-    layers, diff_ids = [], []
-    for tree in trees:
-        data = tree.tar()
-        unpacked += len(data)
-        diff_ids.append(digest(data))
-        layers.append(blob("application/vnd.oci.image.layer.v1.tar+gzip", gzip.compress(data, compression, mtime=0)))
-    encode = lambda value: json.dumps(value, sort_keys=True).encode()  # noqa: E731
-    described = blob("application/vnd.oci.image.config.v1+json", encode({
-        "architecture": architecture, "os": "linux", "created": "1970-01-01T00:00:00Z", "config": config,
-        "rootfs": {"type": "layers", "diff_ids": diff_ids}}))
-    manifest = blob("application/vnd.oci.image.manifest.v1+json", encode({
-        "schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": described,
-        "layers": layers}))
+    def document(kind, **fields):
+        media_type = f"application/vnd.oci.image.{kind}.v1+json"
+        return blob(media_type, encode({"schemaVersion": 2, "mediaType": media_type, **fields}))
+
+    for architecture, trees in sorted(images.items()):
+        tars = [tree.tar() for tree in trees]
+        unpacked = max(unpacked, sum(map(len, tars)))
+        layers = [blob("application/vnd.oci.image.layer.v1.tar+gzip", gzip.compress(data, compression, mtime=0))
+                  for data in tars]
+        system = {"architecture": architecture, "os": "linux"}
+        described = blob("application/vnd.oci.image.config.v1+json", encode({
+            **system, "created": "1970-01-01T00:00:00Z", "config": config,
+            "rootfs": {"type": "layers", "diff_ids": [digest(data) for data in tars]}}))
+        manifests.append({**document("manifest", config=described, layers=layers), "platform": system})
+        # `docker load` goes by this one, which has room for one architecture.
+        if architecture == NATIVE or not for_docker:
+            config_path, *layer_paths = ["blobs/" + each["digest"].replace(":", "/") for each in (described, *layers)]
+            for_docker = [{"Config": config_path, "RepoTags": [name], "Layers": layer_paths}]
+    manifest = document("index", manifests=manifests) if len(manifests) > 1 else manifests[0]
     index = {"schemaVersion": 2, "manifests": [{**manifest, "annotations": {
         "io.containerd.image.name": name, "org.opencontainers.image.ref.name": name.rsplit(":", 1)[1]}}]}
-    # `docker load` goes by this one.
-    config_path, *layer_paths = ["blobs/" + each["digest"].replace(":", "/") for each in (described, *layers)]
-    for_docker = [{"Config": config_path, "RepoTags": [name], "Layers": layer_paths}]
     with tarfile.open(path + ".new", "w", format=tarfile.USTAR_FORMAT) as archive:
         for member, data in [("oci-layout", b'{"imageLayoutVersion":"1.0.0"}'), ("index.json", encode(index)),
                              ("manifest.json", encode(for_docker)),

@@ -1,8 +1,10 @@
-"""What a program needs beside itself: its shared libraries, the loader, who wrote them."""
+"""What a program needs beside itself: its shared libraries and the loader."""
 
 import os
 import re
 import subprocess
+
+from target import target_of
 
 
 def run(*command):
@@ -16,34 +18,27 @@ def libraries(programs):
     """{path in the image: file of this machine} of the shared libraries that these programs load, and of the loader."""
     found = {}
     for program in programs:
-        text = run("ldd", program)
+        target = target_of(program)
+        text = run(*target.ldd(program))
         if "not found" in text:
             raise RuntimeError(f"{program} misses a library:\n{text}")
         for name, path in re.findall(r"^\s*(\S+)(?: => (\S+))? \(0x", text, re.MULTILINE):
-            path = path or name
+            path = name if name.startswith("/") else path or name
             if not path.startswith("/"):
                 continue  # the kernel's own
             # /lib is a link to /usr/lib in the image as on this machine; the loader keeps the name that programs know.
             # What lies elsewhere here goes to where the loader looks.
             place = re.sub(r"^/usr", "", path)
             place = "usr" + place if place.startswith("/lib") else "usr/lib/" + os.path.basename(path)
-            found[place] = os.path.realpath(path)
+            found[place] = os.path.realpath(target.path(path))
     return found
 
 
-def copyrights(files):
-    """{path in the image: file} of the Debian copyright files of the packages that these files belong to."""
-    packages = set()
-    names = {path for file in files for path in (file, re.sub(r"^/usr", "", file))}
-    out = subprocess.run(["dpkg-query", "-S", *sorted(names)], capture_output=True, text=True).stdout
-    for line in out.splitlines():
-        packages.update(name.split(":")[0].strip() for name in line.rpartition(": ")[0].split(","))
-    found = {}
-    for package in sorted(packages):
-        path = f"/usr/share/doc/{package}/copyright"
-        if os.path.exists(path):
-            found[path[1:]] = os.path.realpath(path)
-    return found
+def legacy_provider(found: dict[str, str]) -> dict[str, str]:
+    """Returns, in the form of `libraries`, the module of OpenSSL that reads old PKCS#12 files."""
+    beside = {os.path.dirname(path): os.path.dirname(file) for path, file in found.items() if "/libcrypto.so" in path}
+    return {f"{path}/ossl-modules/legacy.so": file for path, folder in beside.items()
+            if os.path.exists(file := f"{folder}/ossl-modules/legacy.so")}
 
 
 def stripped(program, folder):
@@ -60,9 +55,8 @@ def stripped(program, folder):
 
 def add_system(tree, programs):
     """The root of an image that can run these programs and nothing else: no shell, no package manager."""
-    for path, file in libraries(programs).items():
-        tree.file(path, file)
-    for path, file in copyrights(libraries(programs).values()).items():
+    found = libraries(programs)
+    for path, file in (found | legacy_provider(found)).items():
         tree.file(path, file)
     for name in ("bin", "lib", "lib64", "sbin"):
         tree.folder("usr/" + name)

@@ -49,7 +49,7 @@ def holds_what_it_should(path):
         check("usr/bin/" + program in image.files, f"no {program}")
     equal(sorted(name for name in image.files if name.startswith("usr/bin/") and "moldau" not in name), [], "other programs")
     check("usr/libexec/moldau-copy-plugin" in image.files, "no moldau-copy-plugin")
-    check("usr/lib64/ld-linux-x86-64.so.2" in image.files, "no loader")
+    check({"usr/lib64/ld-linux-x86-64.so.2", "usr/lib/ld-linux-aarch64.so.1"} & set(image.files), "no loader")
     check("etc/ssl/certs/ca-certificates.crt" in image.files, "no certificates")
     for name, entry in image.files.items():
         if name == "var/lib/moldau":
