@@ -67,6 +67,8 @@ PARTS = {
     "kube-endurance": {"kube-endurance": 1200},
     "sim-storage": {"sim-storage": 1700},
     "sim-cluster": {"sim-cluster": 2000},
+    "arm64": {"arm64-programs": 300, "arm64-unit": 900},
+    "publishing": {"dockerfile": 900, "release": 600},
     "clang-tidy": {"style": 120, "clang-tidy": 900},
     "alone": {"alone": 1600},
 }

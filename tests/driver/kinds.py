@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 PROGRAMS = "moldau moldau-broker moldau-controller moldau-ask moldau-gateway"
 IMAGE_PROGRAMS = PROGRAMS + " moldau-operator moldau-services moldau-copy-plugin"
 IMAGE = "python3 operator/image/image.py --binaries {bin}"
+ON_X86 = """sh -c '[ "$(uname -m)" = x86_64 ] || ! echo the cross build runs only on x86-64'"""
 CLIENT = "python3 tests/client/run.py --moldau {bin}/moldau"
 CLIENT_OPTIONS = "--only --against --cluster --compare --seed --seeds --record --install --keep"
 
@@ -70,10 +71,12 @@ KINDS = {
                     options="--release --seed --keep", needs="@chaos zstd", root=True),
     "observe": Kind("dashboards and alerts, with a real Prometheus", "python3 tests/observe/run.py --binaries {bin}",
                     options="--only", needs="@client"),
-    "package": Kind("the .deb, the archive and the compose files", "python3 tests/package/test_packages.py",
+    "package": Kind("the .deb, the archive, the compose files and the workflows",
+                    "python3 tests/package/test_packages.py",
                     options="--only", targets=IMAGE_PROGRAMS, preset="release", root=True, uses_image=True,
                     before=("rm -rf build/package", "python3 packaging/package.py", IMAGE),
-                    needs="dpkg-dev ca-certificates mmdebstrap debian-archive-keyring iproute2 socat python3-yaml"),
+                    needs="dpkg-dev ca-certificates mmdebstrap debian-archive-keyring iproute2 socat python3-yaml "
+                          "curl"),
     "kube": Kind("the operator on a real Kubernetes (long: all scenarios)",
                  "python3 tests/kube/run.py --binaries {bin}", long="--all",
                  options="--only --all --dir --keep", targets=IMAGE_PROGRAMS, preset="release", before=(IMAGE,),
@@ -123,6 +126,21 @@ KINDS = {
                           targets="operator_tests", computes=True),
     "other-unit": Kind("all unit tests but the operator's", "tests/driver/unit.sh {build} other_tests",
                        targets="other_tests", computes=True),
+    "arm64-unit": Kind("all unit tests, built for arm64, under qemu", "tests/driver/unit.sh {build} unit",
+                       targets="tests", preset="arm64", probe=ON_X86, computes=True),
+    "arm64-programs": Kind("programs, packages and the image for arm64 under qemu, beside those for x86-64",
+                           "python3 tests/package/test_arm64.py", options="--only", preset="arm64",
+                           targets=IMAGE_PROGRAMS + " base_test", before=(f"./dev build release {IMAGE_PROGRAMS}",),
+                           needs="kcat skopeo dpkg-dev ca-certificates", probe=ON_X86),
+    "dockerfile": Kind("the Dockerfile, and an install from a git URL", "python3 tests/package/test_dockerfile.py",
+                       options="--only", targets=IMAGE_PROGRAMS, preset="release", before=(IMAGE,), root=True,
+                       needs="buildah ca-certificates mmdebstrap debian-archive-keyring iproute2 socat python3-yaml "
+                             "curl", uses_image=True),
+    "release": Kind("./dev release, with a local registry and a mock of GitHub",
+                    "python3 tests/package/test_release.py",
+                    options="--only", targets=IMAGE_PROGRAMS, preset="arm64", probe=ON_X86,
+                    before=(f"./dev build release {IMAGE_PROGRAMS}",),
+                    needs="docker-registry skopeo gh openssl dpkg-dev ca-certificates python3-venv"),
     "gateway-fuzz": Kind("the gateway's fuzz targets", "python3 tests/lint/fuzz_smoke.py {build}/gateway",
                          targets="fuzz_gateway", preset="fuzz", computes=True),
 }

@@ -22,15 +22,23 @@ def member(archive: tarfile.TarFile, name: str) -> bytes:
     return file.read()
 
 
+def unpack(image: str | pathlib.Path, root: str | pathlib.Path) -> dict[str, Any]:
+    """Writes the files of an archive that `docker load` reads, and returns the image's configuration."""
+    os.makedirs(root, exist_ok=True)
+    with tarfile.open(image) as archive:
+        manifest = json.loads(member(archive, "manifest.json"))[0]
+        for layer in manifest["Layers"]:
+            data = member(archive, layer)
+            flags = "-xzC" if data.startswith(b"\x1f\x8b") else "-xC"
+            subprocess.run(["tar", flags, root, "--numeric-owner"], input=data, check=True)
+        return json.loads(member(archive, manifest["Config"]))["config"]
+
+
 class Engine:
     def __init__(self, image: str, folder: str) -> None:
         self.root = f"{folder}/root"
-        with tarfile.open(image) as archive:
-            manifest = json.loads(member(archive, "manifest.json"))[0]
-            os.makedirs(f"{self.root}/proc")
-            for layer in manifest["Layers"]:
-                subprocess.run(["tar", "-xzC", self.root], input=member(archive, layer), check=True)
-            self.config = json.loads(member(archive, manifest["Config"]))["config"]
+        self.config = unpack(image, self.root)
+        sh(f"mkdir {self.root}/proc {self.root}/dev; touch {self.root}/dev/null")
         sh("mount -t tmpfs none /run; ip link set lo up; ip link add hub up type bridge")
         sh("ip addr add 192.0.2.1/24 dev hub")
         self.number = 1
@@ -73,6 +81,7 @@ class Engine:
     def start(self, name: str, words: list[str]) -> subprocess.Popen[bytes]:
         service = self.services[name]
         script = f"mount -o bind,ro {self.root} {self.root}; mount -t proc proc {self.root}/proc;"
+        script += f"mount --bind /dev/null {self.root}/dev/null;"
         script += "".join(self.mount(each) for each in service.get("volumes", []))
         variables = self.config["Env"] + [f"{key}={value}" for key, value in service.get("environment", {}).items()]
         user = f"--userspec={self.config['User']}"
@@ -90,9 +99,8 @@ class Engine:
         jobs = self.jobs()
         for name in jobs:
             assert self.start(name, self.services[name]["command"].split()).wait() == 0, f"{name} failed"
-        self.running = {
-            name: self.start(name, each["command"].split()) for name, each in self.services.items() if name not in jobs
-        }
+        self.running = {name: self.start(name, each["command"].split()) for name, each in self.services.items()
+                        if name not in jobs and "command" in each}
         for name, service in self.services.items():
             while "healthcheck" in service and self.start(name, service["healthcheck"]["test"][1:]).wait() != 0:
                 assert all(each.poll() is None for each in self.running.values()), "a service exited"

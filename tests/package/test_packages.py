@@ -3,25 +3,21 @@
 
 import argparse
 import os
-import platform
 import shutil
-import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from harness import deps
+import test_inventory
+import test_workflows
 from harness.checks import equal
 from harness.suite import Suite
 from harness.tree import ROOT
+from roots import ALONE, RELEASES, bare_root, follows_readme, in_a_folder, inside, own_release, run, with_network
 
 HERE = Path(__file__).resolve().parent
 
 MOLDAU = ROOT / "build/release/bin/moldau"
-RELEASES = ("bullseye", "trixie")  # These have glibc 2.31 and 2.41.
-# Every process in these namespaces is killed when the first one exits.
-ALONE = ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
 FLOWS = """
 for try in $(seq 40); do moldau topic create t --if-not-exists >&2 && break; sleep 0.3; done
 echo flows | moldau produce t; moldau consume t -e -b localhost:9092
@@ -32,35 +28,11 @@ echo '"string"' > /tmp/t.avsc; moldau schema register t-value /tmp/t.avsc >&2
 """
 
 
-def run(*words, within=120):
-    done = subprocess.run(
-        ["timeout", "-s", "KILL", str(within), *words], stdin=subprocess.DEVNULL, capture_output=True, text=True
-    )
-    equal(done.returncode, 0, f"{words[0]}\n{done.stdout[-1000:]}{done.stderr[-4000:]}")
-    return done.stdout
-
-
-def bare_root(release, root):
-    kept = os.path.join(deps.CACHE, f"root-{release}")
-    with deps.once(kept) as fill:
-        if fill:
-            is_ubuntu = release not in RELEASES and platform.freedesktop_os_release()["ID"] == "ubuntu"
-            components = "--components=main" + ",universe" * is_ubuntu
-            deps.download("mmdebstrap", "--variant=apt", components, release, f"{kept}/root.tar")
-    run("tar", "-xf", f"{kept}/root.tar", "-C", root)
-    (root / "etc/hosts").write_text("127.0.0.1 localhost\n")
-
-
-def inside(root, script, user="root"):
-    enter = f"ip link set lo up; mount -t proc proc {root}/proc; mount --bind /dev/null {root}/dev/null;"
-    enter += f'env -i HOME=/tmp PATH=/usr/local/bin:/usr/bin:/bin:/usr/sbin chroot --userspec={user} {root} sh -ec "$0"'
-    return run(*ALONE, "sh", "-ec", enter, script)
-
-
 def archive(folder, release):
     bare_root(release, folder)
     run("tar", "-xf", *ROOT.glob("build/package/*.tar.gz"), "--strip-components=1", "-C", folder / "usr/local")
     equal(inside(folder, "moldau dev >&2 &" + FLOWS + SCHEMA, "nobody"), "flows\n", "one node and its gateway")
+    follows_readme(folder, "moldau dev &", "nobody")
     cluster = "moldau dev --brokers 1 --controllers 1 >&2 &" + FLOWS
     cluster += "moldau dev kill broker 1 >&2; moldau dev restart broker 1 >&2; moldau consume t -e"
     equal(inside(folder, cluster, "nobody"), "flows\nflows\n", "programs that find each other")
@@ -80,17 +52,16 @@ def as_its_unit_says(root, name):
 
 
 def deb(folder):
-    bare_root(platform.freedesktop_os_release()["VERSION_CODENAME"], folder)
+    bare_root(own_release(), folder)
     shutil.copy(*ROOT.glob("build/package/*.deb"), folder / "moldau.deb")
-    for name in ("etc/hosts", "etc/resolv.conf"):
-        shutil.copy(f"/{name}", folder / name)
     install = (
         "apt-get update; apt-get -o Dpkg::Options::=--force-unsafe-io install -y --no-install-recommends /moldau.deb"
     )
-    deps.download("env", "-u", "TMPDIR", "DEBIAN_FRONTEND=noninteractive", "chroot", str(folder), "sh", "-ec", install)
+    with_network(folder, install)
     for services in (["moldau"], ["moldau-controller", "moldau-broker"]):
         started = "".join(as_its_unit_says(folder, name) for name in [*services, "moldau-gateway"])
         equal(inside(folder, started + FLOWS + SCHEMA), "flows\n", services)
+        follows_readme(folder, started)
     inside(
         folder, "zgrep -q 'moldau topic copy' /usr/share/man/man1/moldau.1.gz; test -s /usr/share/doc/moldau/copyright"
     )
@@ -117,10 +88,8 @@ def full_disk(folder):
     equal(run(*ALONE, "sh", "-ec", script), wanted, "the error")
 
 
-def composed(folder, file):
-    output = run(
-        *ALONE, "/usr/bin/python3", HERE / "test_compose.py", ROOT / "build/image/moldau.tar", file, folder, MOLDAU
-    )
+def composed(folder, file, image=ROOT / "build/image/moldau.tar"):
+    output = run(*ALONE, "/usr/bin/python3", HERE / "test_compose.py", image, file, folder, MOLDAU)
     equal(output.split(), ["before", "before", "after"], "records, also after all containers were created again")
 
 
@@ -134,13 +103,6 @@ def imports(folder):
     equal(len(output.split()), 4, "the cases that passed")
 
 
-def in_a_folder(test, *more):
-    if os.geteuid() != 0:
-        raise deps.Missing("root file systems and namespaces need root")
-    with tempfile.TemporaryDirectory(prefix="moldau-package-") as folder:
-        return test(Path(folder), *more)
-
-
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--only")
@@ -151,8 +113,13 @@ def main():
         "what is installed needs no tree": [installed],
         "an install on a full disk leaves the old one": [full_disk],
         **{f"compose: {each.name}": [composed, each] for each in sorted(ROOT.glob("manifests/compose/*"))},
+        "compose: compose.yaml": [composed, ROOT / "compose.yaml"],
         "compose: converted from Kafka's": [converted],
         "compose: secured clusters converted from Kafka's": [imports],
+        "the image has records, notices, an SBOM and hardened programs": [test_inventory.of_image],
+        "the archive has notices, an SBOM and hardened programs": [test_inventory.of_archive],
+        "the workflows pass actionlint": [test_workflows.pass_actionlint],
+        "the workflows only call our scripts": [test_workflows.only_call_our_scripts],
     }
     suite.run_all([(f"package: {name}", lambda test=test: in_a_folder(*test)) for name, test in tests.items()], 2)
     return suite.finish()
