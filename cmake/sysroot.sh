@@ -27,7 +27,7 @@ ln -s usr/{bin,lib,sbin} "$root"
 for file in "$scratch"/archives/*.deb; do
   name=$(dpkg-deb --field "$file" Package)
   dpkg-deb --fsys-tarfile "$file" | tar -xv --keep-directory-symlink --no-same-owner -C "$root" |
-    while read -r path; do path=${path%/}; echo "$root${path#.}"; done >"$database/info/$name.list"
+    sed -E 's,/$,,; s,^\.,,; s,^/lib/,/usr/lib/,' | while read -r path; do echo "$root$path"; done >"$database/info/$name.list"
   dpkg-deb --control "$file" "$scratch/control"
   for part in shlibs symbols; do [ ! -e "$scratch/control/$part" ] || mv "$scratch/control/$part" "$database/info/$name.$part"; done
   { dpkg-deb --field "$file" | grep -v '^Multi-Arch:'; printf 'Status: install ok installed\n\n'; } >>"$database/status"

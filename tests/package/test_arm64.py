@@ -20,7 +20,7 @@ from harness.node import Moldau
 from harness.ports import free_port
 from harness.suite import Suite
 from harness.tree import ROOT, import_script
-from harness.wait import until
+from harness.wait import until, until_equal
 from roots import run
 
 X86, ARM = ROOT / "build/release/bin", ROOT / "build/arm64/bin"
@@ -82,11 +82,12 @@ def mixed_cluster(folder):
         member.binary = emulated(folder, os.path.basename(member.binary))
     cluster.start()
     emulated(folder, "moldau")
+    # With a higher minimum, the last broker could not advance the high watermarks that it inherits.
     Commands(str(folder / "arm"), cluster.bootstrap).run("topic", "create", "t", "-p", "4", "-r", "2", "-c",
-                                                         "min.insync.replicas=2")
+                                                         "min.insync.replicas=1")
     written = write(cluster.bootstrap, "mixed")
     equal(cluster.broker(2).stop().status, 0, "the exit status of the x86-64 broker")
-    equal(read(cluster.broker(1).bootstrap), written, "the records")
+    until_equal("the records", 30, lambda: read(cluster.broker(1).bootstrap), written)
 
 
 def checksums_use_the_processor(folder):
@@ -102,7 +103,7 @@ def serves(folder, moldau, gateway):
     node, port = Moldau(str(folder), moldau, flags=["--no-gateway"]), free_port()
     node.start()
     process.spawn([gateway, "--set", f"bootstrap.servers={node.bootstrap}", "--set", f"http.listen=127.0.0.1:{port}",
-                   "--log-level", "error"])
+                   "--set", "log.level=error"])
     written = write(node.bootstrap, "packaged")
     equal(read(node.bootstrap), written, "the records")
     url = f"http://127.0.0.1:{port}/v1/topics/t/records?from=earliest"
@@ -136,17 +137,13 @@ def packages(folder):
     run("tar", "-xf", archive, "--strip-components=1", "-C", folder)
     needed = run("dpkg-deb", "--field", deb, "Depends").strip().removeprefix("passwd, ")
     check("libc6 (>=" in needed and "libssl3" in needed and "libisal2" in needed, f"the .deb depends on {needed}")
+    (folder / "control").write_text("Source: moldau\n")
     run("dpkg-checkbuilddeps", f"--admindir={TARGET(ARM / 'moldau').database}", "-I", "-aarm64", "-d", needed,
-        written(folder / "control", "Source: moldau\n"))
+        folder / "control")
     home = folder / "lib/moldau"
     serves(folder, *(emulated(folder, name, "qemu-aarch64", "-cpu", "neoverse-n1", f"{home}/loaders/{name}/{name}",
                               "--library-path", f"{home}/libraries", f"{home}/programs/{name}")
                      for name in ("moldau", "moldau-gateway")))
-
-
-def written(path, text):
-    path.write_text(text)
-    return path
 
 
 def main():
