@@ -6,6 +6,7 @@
 #include "broker/log/segments/batch_scanner.h"
 #include "broker/log/segments/index_search.h"
 #include "broker/log/segments/segment.h"
+#include "common/base/mutex.h"
 #include "common/record/compress.h"
 #include "common/record/record_view.h"
 
@@ -14,18 +15,12 @@ namespace {
 
 using Answer = io::IoResult<std::optional<TimestampedOffset>>;
 
-// The first record of one batch at or above both bounds.
-Answer search_batch(const record::BatchView& batch, base::WallMs timestamp, base::Offset start) {
-  const auto codec = batch.codec();
-  if (!codec) return io::io_failure(EBADMSG, "a batch has an unknown compression codec");
-  base::Bytes decompressed;
-  base::BytesView section = batch.records();
-  if (*codec != record::Codec::kNone) {
-    auto output = record::decompress(*codec, section, OffsetLookup::kBatchBytesMax);
-    if (!output) return io::io_failure(EBADMSG, std::string(record::to_string(output.error())));
-    decompressed = std::move(*output);
-    section = decompressed;
-  }
+// Searches run on many threads, but only one at a time decompresses a batch beyond this size.
+constexpr std::size_t kConcurrentBatchBytesMax = 2 << 20;
+
+// The first record of one batch at or above both bounds. `section` has its uncompressed records.
+Answer search_records(const record::BatchView& batch, base::BytesView section,
+                      base::WallMs timestamp, base::Offset start) {
   record::RecordReader reader(section, batch.count());
   record::RecordView record;
   const bool stamped = batch.timestamp_type() == record::TimestampType::kLogAppendTime;
@@ -39,6 +34,20 @@ Answer search_batch(const record::BatchView& batch, base::WallMs timestamp, base
   }
   if (!reader.error().empty()) return io::io_failure(EBADMSG, std::string(reader.error()));
   return std::nullopt;
+}
+
+Answer search_batch(const record::BatchView& batch, base::WallMs timestamp, base::Offset start) {
+  const auto codec = batch.codec();
+  if (!codec) return io::io_failure(EBADMSG, "a batch has an unknown compression codec");
+  if (*codec == record::Codec::kNone)
+    return search_records(batch, batch.records(), timestamp, start);
+  if (const auto small = record::decompress(*codec, batch.records(), kConcurrentBatchBytesMax))
+    return search_records(batch, *small, timestamp, start);
+  static base::Mutex one_at_a_time;
+  const base::Lock lock(one_at_a_time);
+  const auto large = record::decompress(*codec, batch.records(), OffsetLookup::kBatchBytesMax);
+  if (!large) return io::io_failure(EBADMSG, std::string(record::to_string(large.error())));
+  return search_records(batch, *large, timestamp, start);
 }
 
 }  // namespace
