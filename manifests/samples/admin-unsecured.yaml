@@ -11,6 +11,8 @@ spec:
       image: localhost/moldau:dev  # use the operator's image
       command: [moldau, cluster, health, --watch]
       env: [{name: MOLDAU_BROKERS, value: "demo-bootstrap:9092"}]
+      resources:
+        requests: {cpu: 10m, memory: 32Mi}
       securityContext:
         runAsNonRoot: true
         allowPrivilegeEscalation: false

@@ -21,6 +21,8 @@ spec:
       command: [moldau, cluster, health, --watch]
       env: [{name: MOLDAU_PROFILE, value: /etc/moldau/user/client.properties}]
       volumeMounts: [{name: user, mountPath: /etc/moldau/user}]
+      resources:
+        requests: {cpu: 10m, memory: 32Mi}
       securityContext:
         runAsNonRoot: true
         allowPrivilegeEscalation: false

@@ -9,6 +9,10 @@ spec:
   controllers:
     replicas: 1
     storage: {size: 1Gi}
+    resources:
+      requests: {cpu: 50m, memory: 64Mi}
   brokers:
     replicas: 1
     storage: {size: 1Gi}
+    resources:
+      requests: {cpu: 100m, memory: 128Mi}

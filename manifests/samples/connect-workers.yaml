@@ -7,6 +7,8 @@ spec:
   clusterRef: {name: demo}
   restricted: true  # The workers get no rights to the groups of other Connects, and acls cannot ask for everything.
   replicas: 1
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
   config:
     key.converter: org.apache.kafka.connect.storage.StringConverter
     value.converter: org.apache.kafka.connect.storage.StringConverter

@@ -10,6 +10,8 @@ spec:
   clusterRef: {name: demo}
   restricted: true
   replicas: 2
+  resources:
+    requests: {cpu: 100m, memory: 512Mi}
   exactlyOnce: true
   metrics: {enabled: true}  # The port 9404 serves Debezium's lag, among others.
   acls:

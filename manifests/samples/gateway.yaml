@@ -5,6 +5,12 @@ metadata:
   name: demo
 spec:
   security: {enabled: true}
+  controllers:
+    resources:
+      requests: {cpu: 50m, memory: 64Mi}
+  brokers:
+    resources:
+      requests: {cpu: 100m, memory: 128Mi}
   gateway:
     replicas: 2
     console: ReadOnly

@@ -80,6 +80,8 @@ spec:
           image: apache/kafka:4.3.1
           command: [java, -Xmx512m, -Dlog4j2.level=INFO, -cp, "/opt/kafka/libs/*"]
           args: [org.apache.kafka.connect.mirror.MirrorMaker, /etc/mirror/mirror.properties]
+          resources:
+            requests: {cpu: 100m, memory: 512Mi}
           volumeMounts:
             - {name: config, mountPath: /etc/mirror}
             - {name: source, mountPath: /etc/moldau/source}

@@ -5,6 +5,12 @@ kind: Cluster
 metadata:
   name: demo
 spec:
+  controllers:
+    resources:
+      requests: {cpu: 50m, memory: 64Mi}
+  brokers:
+    resources:
+      requests: {cpu: 100m, memory: 128Mi}
   tieredStorage:
     bucket: example-kafka
     prefix: demo
