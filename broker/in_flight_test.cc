@@ -160,7 +160,30 @@ TEST_F(InFlightLimit, CountsIncompleteRequests) {
     clients.emplace_back(connect())->write(start);
     world.run_for(milliseconds(1));
   }
+  EXPECT_LE(held(), kLimit);
+  world.run_for(limits::kTurnWaitMax);
   EXPECT_EQ(std::ranges::count(clients, false, &DirectConnection::is_closed), 2);
+}
+
+// Goal: clients whose requests together exceed the limit are slowed down, and none is closed.
+// Method: ten begin one of 900 KB each, and then send the rest one after the other.
+TEST_F(InFlightLimit, ReceivesLongRequestsInTurn) {
+  wire::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics->resize(30, {.name = std::string(30'000, 'x')});
+  const base::Bytes frame = sim::framed(request, 9, 1);
+  std::vector<Client> clients;
+  for (int i = 0; i < 10; ++i) {
+    clients.emplace_back(connect())->write({frame.begin(), frame.begin() + 100});
+    world.run_for(milliseconds(1));
+  }
+  EXPECT_TRUE(is_answered_at_once(wire::HeartbeatRequest{.group_id = "g"}, 4));
+  for (const Client& client : clients) {
+    EXPECT_LE(held(), kLimit);
+    client->write({frame.begin() + 100, frame.end()});
+    EXPECT_TRUE(is_answered(client, milliseconds(100)));
+    EXPECT_FALSE(client->is_closed);
+  }
 }
 
 // Goal: a fetch that waits is counted, and ends with its connection however long it wanted to wait.

@@ -46,6 +46,10 @@ inline constexpr std::size_t kInFlightStepBytes = 64 << 10;
 inline constexpr std::size_t kUndelayedRequestBytesMax = 16 << 10;
 inline constexpr std::chrono::seconds kInFlightDelayMax{1};
 inline constexpr std::chrono::seconds kInFlightHoldMax{30};
+// A request that is longer than a step waits for its turn to be received, for kTurnWaitMax at most.
+// A client that takes longer than kTurnMax to send its own no longer holds up the next one.
+inline constexpr std::chrono::seconds kTurnWaitMax{15};
+inline constexpr std::chrono::seconds kTurnMax{1};
 
 // A frame that was begun must make progress within this; else the connection ends.
 inline constexpr std::chrono::seconds kPartialFrameMax{30};

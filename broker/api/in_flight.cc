@@ -22,7 +22,10 @@ std::size_t in_flight_bytes_max(const config::BrokerConfig& config) {
 }
 
 InFlight::InFlight(InFlightTotal& total, io::Executor& executor)
-    : total_(total), executor_(executor), timer_([this] { on_timer(); }) {}
+    : total_(total),
+      executor_(executor),
+      timer_([this] { on_timer(); }),
+      turn_timer_([this] { give_turns(); }) {}
 
 void InFlight::change(Account& account, std::size_t bytes) {
   const bool grows = bytes > account.bytes_;
@@ -101,6 +104,52 @@ void InFlight::on_timer() {
     if (!account->is_evicted_) evict(*account);
   }
   if (!accounts_.empty()) executor_.timers().set(timer_, now + kRecountEvery);
+}
+
+bool InFlight::take_turn(Account& account, std::size_t bytes) {
+  if (bytes <= account.turn_bytes_ || account.awaits_turn()) return !account.awaits_turn();
+  // A request that has begun goes first, because only its end frees the memory that it holds.
+  const bool has_begun = std::exchange(account.turn_bytes_, bytes) > 0;
+  if (receiving_ == &account || ((has_begun || line_.empty()) && may_receive(account))) {
+    begin_turn(account);
+    return true;
+  }
+  account.waits_since_ = executor_.now();
+  account.place_in_line_ = line_.insert(has_begun ? line_.begin() : line_.end(), &account);
+  if (!turn_timer_.is_set()) executor_.timers().set(turn_timer_, executor_.now() + kRecountEvery);
+  return false;
+}
+
+void InFlight::end_turn(Account& account) {
+  account.turn_bytes_ = 0;
+  if (account.awaits_turn()) line_.erase(*std::exchange(account.place_in_line_, std::nullopt));
+  if (receiving_ == &account) receiving_ = nullptr;
+  if (!line_.empty()) executor_.timers().set(turn_timer_, executor_.now());
+}
+
+// Each reactor receives one request even without room, so the line moves whoever holds the memory.
+bool InFlight::may_receive(const Account& account) const {
+  const std::size_t others = total_.bytes.load(std::memory_order_relaxed) - account.bytes_;
+  return others + account.turn_bytes_ <= total_.bytes_max / 2 || receiving_ == nullptr ||
+         executor_.now() - receiving_since_ >= limits::kTurnMax;
+}
+
+void InFlight::begin_turn(Account& account) {
+  receiving_ = &account;
+  receiving_since_ = executor_.now();
+}
+
+void InFlight::give_turns() {
+  const base::Instant now = executor_.now();
+  while (!line_.empty()) {
+    Account& next = *line_.front();
+    if (!may_receive(next) && now - next.waits_since_ < limits::kTurnWaitMax)
+      return executor_.timers().set(turn_timer_, now + kRecountEvery);
+    line_.pop_front();
+    next.place_in_line_.reset();
+    begin_turn(next);
+    next.holder_.on_turn(next.turn_bytes_);
+  }
 }
 
 }  // namespace broker::api

@@ -2,8 +2,9 @@
 // that wait for their answers, and responses that the client has not read. There is one InFlight
 // for each reactor, used by its thread only; they share one total.
 //
-// Above half of the limit, sessions delay requests that may need much. Above the limit, connections
-// are closed. Nothing waits without a deadline for a client to give memory back, so there is no
+// Above half of the limit, sessions delay requests that may need much, and long requests take turns
+// to be received, so that TCP slows their senders down. Above the limit, connections are closed.
+// Nothing waits without a deadline for a client to give memory back, so there is no
 // deadlock. Each reactor spares one connection, so the largest request passes whatever the limit.
 #pragma once
 
@@ -11,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <optional>
 #include <string>
 
 #include "broker/limits.h"
@@ -40,6 +42,8 @@ class InFlight {
     virtual bool is_peer_broker() const = 0;
     // Closes the connection. The holder stays alive during the call.
     virtual void evict(const std::string& why) = 0;
+    // The wait that Account::take_turn() began is over, and the holder now counts these bytes.
+    virtual void on_turn(std::size_t bytes) = 0;
   };
 
   // An account has the bytes that are counted for one holder.
@@ -48,12 +52,24 @@ class InFlight {
     Account(InFlight& in_flight, Holder& holder) : in_flight_(in_flight), holder_(holder) {}
     Account(const Account&) = delete;
     Account& operator=(const Account&) = delete;
-    ~Account() { set(0); }
+    ~Account() {
+      end_turn();
+      set(0);
+    }
 
     // An increase may evict holders of this reactor, this one included.
     void set(std::size_t bytes) {
       if (in_steps(bytes) != bytes_) in_flight_.change(*this, in_steps(bytes));
     }
+
+    // Returns whether the holder may receive so many bytes of one request now. Otherwise it stops
+    // reading until Holder::on_turn(). It asks again if the same request needs more.
+    bool take_turn(std::size_t bytes) { return in_flight_.take_turn(*this, bytes); }
+    // The request has arrived, or never will.
+    void end_turn() {
+      if (turn_bytes_ > 0) in_flight_.end_turn(*this);
+    }
+    bool awaits_turn() const { return place_in_line_.has_value(); }
 
    private:
     friend class InFlight;
@@ -64,6 +80,9 @@ class InFlight {
     bool is_evicted_ = false;
     base::Instant since_{};
     std::list<Account*>::iterator place_;  // It is valid while bytes_ > 0.
+    std::size_t turn_bytes_ = 0;           // The holder may receive this much, or waits to.
+    base::Instant waits_since_{};
+    std::optional<std::list<Account*>::iterator> place_in_line_;
   };
 
   enum class Pressure : std::uint8_t { kLow, kHigh, kOverLimit };
@@ -89,6 +108,11 @@ class InFlight {
   void enforce_limit();
   void evict(Account& account);
   void on_timer();
+  bool take_turn(Account& account, std::size_t bytes);
+  void end_turn(Account& account);
+  bool may_receive(const Account& account) const;
+  void begin_turn(Account& account);
+  void give_turns();
 
   InFlightTotal& total_;
   io::Executor& executor_;
@@ -96,6 +120,10 @@ class InFlight {
   std::size_t bytes_ = 0;          // This is the sum of the listed accounts.
   std::size_t evicted_bytes_ = 0;  // This is the part that evicted accounts hold.
   base::Timer timer_;
+  std::list<Account*> line_;            // These wait for their turns.
+  const Account* receiving_ = nullptr;  // It got the latest turn, and has not ended it.
+  base::Instant receiving_since_{};
+  base::Timer turn_timer_;
 };
 
 }  // namespace broker::api

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <list>
 #include <string>
 
 #include "tests/sim/sim_executor.h"
@@ -27,6 +28,15 @@ class FakeHolder final : public InFlight::Holder {
   std::size_t held_bytes() override { return bytes; }
   bool is_peer_broker() const override { return is_broker; }
   void evict(const std::string&) override { ++evictions; }
+  void on_turn(std::size_t wanted) override { hold(wanted / kStep); }
+  // As a session does, it counts the memory of a request only once it may receive it.
+  void ask(std::size_t steps) {
+    if (account.take_turn(steps * kStep)) hold(steps);
+  }
+  void finish() {
+    account.end_turn();
+    hold(0);
+  }
 
   std::size_t bytes = 0;
   bool is_broker = false;
@@ -58,6 +68,45 @@ TEST_F(InFlightTest, EvictsOldClientsFirst) {
   EXPECT_EQ(peer.evictions + recent.evictions, 0);
   recent.hold(41);
   EXPECT_EQ(old.evictions + recent.evictions, 1) << "memory that is being freed does not count";
+}
+
+// Goal: above half of the limit, requests are received in the order of their arrival, and one that
+// has begun goes on first. Method: the third does not fit, and the fourth would.
+TEST_F(InFlightTest, RequestsTakeTurns) {
+  FakeHolder first(in_flight);
+  FakeHolder second(in_flight);
+  FakeHolder third(in_flight);
+  FakeHolder fourth(in_flight);
+  first.ask(20);
+  second.ask(20);
+  third.ask(25);
+  fourth.ask(5);
+  first.ask(40);
+  world.run_for(milliseconds(100));
+  EXPECT_EQ(total.bytes, 40 * kStep);
+  second.finish();
+  world.run_for(milliseconds(2));
+  EXPECT_EQ(first.bytes, 40 * kStep);
+  EXPECT_EQ(total.bytes, 40 * kStep);
+  first.finish();
+  world.run_for(milliseconds(2));
+  EXPECT_EQ(total.bytes, 30 * kStep);
+}
+
+// Goal: clients that stall in their turns hold up another for a limited time only. Method: a
+// hundred of them are ahead of it, and one leaves while it waits.
+TEST_F(InFlightTest, NoRequestWaitsForEver) {
+  std::list<FakeHolder> stalled;
+  for (int i = 0; i < 100; ++i) stalled.emplace_back(in_flight).ask(30);
+  FakeHolder last(in_flight);
+  last.ask(2);
+  stalled.pop_back();
+  world.run_for(limits::kTurnMax + milliseconds(100));
+  EXPECT_EQ(total.bytes, 60 * kStep);
+  EXPECT_TRUE(last.account.awaits_turn());
+  world.run_for(limits::kTurnWaitMax);
+  EXPECT_EQ(last.bytes, 2 * kStep);
+  EXPECT_EQ(last.evictions, 0);
 }
 
 // Goal: a reactor within its share closes nothing, and the other one makes room by itself. Method:

@@ -68,6 +68,7 @@ std::size_t Session::on_data(base::MutableBytes in) {
     // A client that keeps up holds nothing between two requests, so its age starts again here.
     count_memory();
     if (closed_) break;
+    account_.end_turn();
     consumed += frame->frame_size;
     handle_frame(frame->payload);
   }
@@ -92,7 +93,7 @@ bool Session::next_is_produce(base::BytesView frame) const {
 }
 
 bool Session::may_start_next() const {
-  return !recalled_ && !mute_timer_.is_set() && blocking_slots_ == 0 &&
+  return !recalled_ && !mute_timer_.is_set() && !account_.awaits_turn() && blocking_slots_ == 0 &&
          slots_.size() < limits::kRequestsInFlightMax &&
          connection_->queued_bytes() < limits::kSendQueueBytesMax;
 }
@@ -291,6 +292,7 @@ void Session::on_closed(const std::string& error) {
   slots_.clear();
   produce_run_.clear();
   input_bytes_ = slot_bytes_ = unsent_bytes_ = 0;
+  account_.end_turn();
   account_.set(0);
   if (const auto on_close = std::exchange(on_close_, nullptr)) on_close();
   if (use_.share_connection != 0) node_.shares->end_connection(use_.share_connection);

@@ -57,6 +57,7 @@ class Session final : public io::ConnectionHandler,
   std::size_t held_bytes() override;
   bool is_peer_broker() const override;
   void evict(const std::string& why) override;
+  void on_turn(std::size_t bytes) override;
 
  private:
   struct Slot {

@@ -85,8 +85,17 @@ void Session::count_memory() {
 // Asking for a long frame in steps makes one that is only announced count for little.
 void Session::count_input(std::size_t unconsumed_bytes) {
   wanted_ = std::min(wanted_, std::max(kFirstWantedBytes, 2 * unconsumed_bytes));
+  const bool needs_turn = wanted_ > limits::kInFlightStepBytes && !closed_ &&
+                          authentication_.is_authenticated() && !is_peer_broker();
+  if (needs_turn && !account_.take_turn(wanted_)) wanted_ = 0;
   input_bytes_ = std::max(wanted_, unconsumed_bytes);
   count_memory();
+}
+
+void Session::on_turn(std::size_t bytes) {
+  input_bytes_ = bytes;
+  count_memory();
+  go_on();
 }
 
 void Session::count_request(std::uint64_t number, const wire::Reader& request) {
@@ -108,7 +117,7 @@ void Session::hold(std::uint64_t number, std::size_t bytes, std::function<void()
   if (!in_on_data_) count_memory();
 }
 
-// Produce is never delayed, because handling it frees the memory that its frame takes.
+// A complete Produce is never delayed, because handling it frees the memory that its frame takes.
 bool Session::is_delayed(base::BytesView frame) {
   const InFlight::Pressure pressure = in_flight_.pressure_on(account_);
   const std::optional<base::Instant> since = std::exchange(delayed_since_, std::nullopt);

@@ -43,6 +43,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"group-migration", sim::run_group_migration},
     {"streams-groups", sim::run_streams_groups},
     {"node", sim::run_node},
+    {"node-crowd", sim::run_node_crowd},
     {"node-file-systems", sim::run_node_on_other_file_systems},
     {"node-full-disk", sim::run_node_full_disk},
     {"node-left-copy", sim::run_node_left_copy},

@@ -2,7 +2,7 @@
 moldau_library(sim_node
   SOURCES broker_process.cc consumer.cc full_disk_script.cc history.cc kafka_client.cc left_copy_script.cc
     move_script.cc node_process.cc node_script.cc node_workload.cc one_fault.cc producer.cc producer_base.cc
-    scripted_life.cc topics.cc txn_producer.cc txn_workload.cc
+    crowd_script.cc scripted_life.cc topics.cc txn_producer.cc txn_workload.cc
   DEPS sim_world sim_disk controller controller_rules broker)
 moldau_test(sim_node_test
   SOURCES leftovers_test.cc made_topics_test.cc node_test.cc pipelined_txn_test.cc recalled_session_test.cc

@@ -53,6 +53,9 @@ TEST(Node, KeepsItsPromisesOnOtherFileSystems) {
   expect_to_pass(run_node_on_other_file_systems, 6);
 }
 
+// Goal: producers that together exceed the memory for requests are slowed down, and all are served.
+TEST(Node, ServesACrowdInTurn) { expect_to_pass(run_node_crowd, 4); }
+
 // Goal: a full disk is reported, can be started on, and can be freed each time that it is full.
 TEST(Node, FreesAFullDisk) { expect_to_pass(run_node_full_disk, 8); }
 

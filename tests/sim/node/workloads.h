@@ -20,6 +20,10 @@ void run_node_on_other_file_systems(World& world);
 // by retention, DeleteRecords or deleting a topic. Nothing acknowledged is lost.
 void run_node_full_disk(World& world);
 
+// Producers send far more at once than moldau.inflight.max.bytes, and some stall or disconnect.
+// The others are all answered, and none of them is disconnected.
+void run_node_crowd(World& world);
+
 // A partition's log directory is unreadable for one start, while another one has an old copy of it.
 // That copy is never served.
 void run_node_left_copy(World& world);
