@@ -13,6 +13,7 @@
 #include "broker/coordination/txn_coordinators.h"
 #include "broker/dead_letter/dead_letter_writer.h"
 #include "broker/dead_letter/unchecked_groups.h"
+#include "broker/fetch/fetch_session.h"
 #include "broker/link/links.h"
 #include "broker/link/promotion_lookup.h"
 #include "broker/log/directories/log_directories.h"
@@ -32,6 +33,7 @@
 #include "broker/telemetry/client_metrics.h"
 #include "broker/tier/tiering.h"
 #include "common/base/calendar.h"
+#include "common/config/memory_defaults.h"
 #include "common/config/number.h"
 #include "common/config/tier_config.h"
 
@@ -59,7 +61,8 @@ Broker::Broker(Seams seams, config::BrokerConfig config)
     node_.reactors.push_back(std::make_unique<Reactor>(
         index, reactor.executor, reactor.net,
         seams_.random.split("reactor " + std::to_string(index)),
-        static_cast<std::size_t>(std::max(0, config_.fetch_session_slots))));
+        static_cast<std::size_t>(std::max(0, config_.fetch_session_slots)),
+        config::scaled_to_memory(config_.given, kFetchSessionBytesMax)));
     ++index;
   }
 }

@@ -49,6 +49,7 @@ Gateway::Gateway(io::Executor& executor, io::Net& net, const io::Clock& clock, b
       server_(executor, dispatcher_,
               {.requires_tls = options_.settings.uses_tls,
                .connections_max = options_.connections_max,
+               .all_bodies_bytes_max = options_.settings.scaled_to_memory(http::kAllBodiesBytesMax),
                .all_responses_bytes_max = options_.responses_size_max}) {
   add_own_routes();
   make_apis();

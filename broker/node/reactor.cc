@@ -15,12 +15,13 @@ struct Reactor::Delayed {
 };
 
 Reactor::Reactor(std::uint32_t number, io::Executor& runs, io::Net& connects, base::Random random,
-                 std::size_t fetch_sessions_max)
+                 std::size_t fetch_sessions_max, std::size_t fetch_session_bytes_max)
     : index(number),
       executor(runs),
       net(connects),
       stats(std::make_unique<ReactorStats>()),
-      fetch_sessions(std::make_unique<FetchSessions>(fetch_sessions_max, random)),
+      fetch_sessions(
+          std::make_unique<FetchSessions>(fetch_sessions_max, random, fetch_session_bytes_max)),
       client_sessions(std::make_unique<ClientSessions>()) {}
 
 Reactor::~Reactor() = default;

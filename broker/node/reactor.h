@@ -30,7 +30,7 @@ struct Reactor {
   void drop_delayed();
 
   Reactor(std::uint32_t number, io::Executor& runs, io::Net& connects, base::Random random,
-          std::size_t fetch_sessions_max);
+          std::size_t fetch_sessions_max, std::size_t fetch_session_bytes_max = SIZE_MAX);
   ~Reactor();
 
  private:

@@ -6,6 +6,7 @@
 
 #include "broker/share/core/limits.h"
 #include "common/base/level.h"
+#include "common/config/memory_defaults.h"
 #include "common/config/number.h"
 
 namespace broker::share {
@@ -36,7 +37,8 @@ void add_to_gauges(std::map<std::string, QueueGauges>& by_topic, SharePartition&
 ShareReactor::ShareReactor(Node& node, io::Executor& executor)
     : node_(node),
       executor_(executor),
-      cache_(limits::kBatchCacheBytesMax / node.reactors.size()),
+      cache_(config::scaled_to_memory(node.config.given, limits::kBatchCacheBytesMax) /
+             node.reactors.size()),
       sweep_timer_([this] { sweep(); }) {}
 
 std::vector<QueueGauges> ShareReactor::gauges() const {

@@ -1,13 +1,35 @@
 #include "broker/shell/listening.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "common/config/memory_defaults.h"
 #include "common/host/reactor/socket_address.h"
 
 namespace broker::shell {
+namespace {
+
+// This is the share of a broker with 1 GiB.
+constexpr std::size_t kAutotunedBufferBytesMin = 512 << 10;
+
+// The kernel would let each socket's buffers grow to megabytes. They count towards a container's
+// limit, and so do the pages of the log that wait in them, which cannot be reclaimed.
+void limit_buffers(int socket, const config::GivenValues& given) {
+  const std::size_t bytes = config::scaled_to_memory(given, 2 << 20);
+  // A fixed size slows distant clients, since it ends autotuning and net.core.rmem_max caps it.
+  if (bytes >= kAutotunedBufferBytesMin) return;
+  const auto unsent = static_cast<int>(bytes);
+  const int received = unsent / 2;  // The kernel doubles it.
+  setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &received, sizeof received);
+  setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof unsent);
+}
+
+}  // namespace
 
 Listening::~Listening() {
   for (const Early& each : early_) close(each.socket);
@@ -61,6 +83,7 @@ void Listening::open(Broker& broker, const std::vector<host::TlsOffer>& offers) 
 }
 
 void Listening::hand_over(std::size_t listener, int socket) {
+  limit_buffers(socket, config_.given);
   std::size_t least = 0;
   for (std::size_t i = 1; i < pool_.size(); ++i) {
     if (assigned(i) < assigned(least)) least = i;

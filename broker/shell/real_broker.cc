@@ -6,7 +6,6 @@
 #include <fstream>
 #include <functional>
 #include <string>
-#include <thread>
 #include <utility>
 
 #include "broker/shell/bucket_access.h"
@@ -14,6 +13,7 @@
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/tiering.h"
 #include "common/base/text.h"
+#include "common/config/memory_defaults.h"
 #include "common/config/number.h"
 #include "common/config/tier_config.h"
 #include "common/host/allocator.h"
@@ -21,12 +21,16 @@
 #include "common/host/disk/timed_disk.h"
 #include "common/host/entropy.h"
 #include "common/host/node_exit.h"
+#include "common/host/resources.h"
 #include "common/meta/peer_listener.h"
 
 namespace broker::shell {
 namespace {
 
 constexpr std::chrono::seconds kProgressEvery{2};
+// With little memory, a connection that waits for its turn (broker/api/in_flight.h) holds this
+// much.
+constexpr std::size_t kUnannouncedBytesMax = 32 << 10;
 
 std::size_t threads_for(std::int32_t background_threads) {
   return static_cast<std::size_t>(std::max(4, background_threads));
@@ -35,7 +39,8 @@ std::size_t threads_for(std::int32_t background_threads) {
 host::ReactorPool::Options pool_options(const config::BrokerConfig& config, base::Diag& diag) {
   host::ReactorPool::Options options;
   options.reactors = config.reactors > 0 ? static_cast<std::size_t>(config.reactors)
-                                         : std::max(1U, std::thread::hardware_concurrency());
+                                         : config::default_reactor_count(
+                                               config.given, host::usable_resources().cpu_count);
   options.reactor.diag = &diag;
   options.blocking.diag = &diag;
   options.reactor.backlog = config.socket_listen_backlog_size;
@@ -46,8 +51,22 @@ host::ReactorPool::Options pool_options(const config::BrokerConfig& config, base
   // hold it. A second limit would close whichever connection needs memory next, such as a
   // follower's.
   options.reactor.receive_buffer_bytes_max = UINT64_MAX;
+  if (!config::has_ample_memory(config.given))
+    options.reactor.unannounced_bytes_max = kUnannouncedBytesMax;
   options.blocking.threads_max = threads_for(config.background_threads);
   return options;
+}
+
+void log_resources(const config::BrokerConfig& config, std::size_t reactor_count,
+                   base::Diag& diag) {
+  const host::Resources found = host::usable_resources();
+  const config::BrokerLayers layers{.given = &config.given};
+  diag.info("host", "threads and memory budgets are chosen",
+            {{"usable_cpus", std::to_string(found.cpu_count)},
+             {"usable_memory_bytes", std::to_string(found.memory_bytes)},
+             {"reactors", std::to_string(reactor_count)},
+             {"inflight_bytes", *layers.value("moldau.inflight.max.bytes")},
+             {"dedupe_buffer_bytes", *layers.value("log.cleaner.dedupe.buffer.size")}});
 }
 
 std::shared_ptr<io::Disk> disk_of_logs(const config::BrokerConfig& config) {
@@ -119,6 +138,8 @@ std::expected<void, std::string> RealBroker::open() {
                "Linux before 5.8 is not supported: a failed write to a disk may go unnoticed", {});
   }
   if (auto bound = listening_.bind(); !bound) return std::unexpected(bound.error().what);
+  log_resources(config_, pool_.size(), diag_);
+  if (!config::has_ample_memory(config_.given)) host::return_memory_at_once();
   host::return_memory_when_idle();
   pool_.start();
   const auto http = pages_.start({config_.http_listen.host, config_.http_listen.port},

@@ -2,13 +2,27 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "cli/dev/dev_plan.h"
 #include "cli/dev/dev_security.h"
 #include "cli/dev/dev_texts.h"
+#include "common/config/memory_defaults.h"
 #include "common/config/number.h"
 #include "common/host/load_config.h"
+#include "common/host/resources.h"
 
 namespace cli {
+
+MemoryShares share_memory(const DevOptions& options, std::uint64_t broker_count,
+                          std::uint64_t controller_count) {
+  constexpr std::uint64_t kControllerBytes = 32 << 20;
+  std::uint64_t left = host::usable_resources().memory_bytes;
+  const std::uint64_t gateway = options.gateway.is_off ? 0 : left / 4;
+  left -= gateway;
+  left -= std::min(left / 2, controller_count * kControllerBytes);
+  return {.broker_bytes = left / broker_count, .gateway_bytes = gateway};
+}
 
 std::expected<config::BrokerConfig, std::string> load_dev_config(const DevOptions& options) {
   auto given = host::load_config(options.config_file, options.sets, config::Program::kBoth);
@@ -45,6 +59,7 @@ std::expected<config::BrokerConfig, std::string> load_dev_config(const DevOption
   unless_given("moldau.http.listen", "127.0.0.1:" + std::to_string(kDefaultHttpPort));
   // One person waits for one consumer here: nobody else is about to join.
   unless_given("group.initial.rebalance.delay.ms", "0");
+  config::add_memory_defaults(*given, share_memory(options, 1, 0).broker_bytes);
   auto made = config::BrokerConfig::from(std::move(*given));
   if (!made) return std::unexpected(made.error().message);
   return std::move(*made);

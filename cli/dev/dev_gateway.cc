@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <fstream>
 
+#include "cli/dev/dev_config.h"
 #include "cli/dev/dev_security.h"
 #include "cli/dev/dev_texts.h"
 #include "cli/dev/local_ports.h"
@@ -116,7 +117,9 @@ DevGateway::DevGateway(const DevOptions& options, const DevBrokers& brokers)
   if (port != kDefaultGatewayPort) greeting_ += "\n  export MOLDAU_REGISTRY=" + url_ + "\n";
   greeting_ += "\n";
   std::vector<std::string> arguments = gateway_arguments(options, brokers, port);
-  arguments.insert(arguments.begin(), gateway_program());
+  const std::string memory =
+      fmt::format("memory.bytes={}", share_memory(options, 1, 0).gateway_bytes);
+  arguments.insert(arguments.begin(), {gateway_program(), "--set", memory});
   std::remove(log_.c_str());  // The log would otherwise grow with every start.
   std::ofstream(url_file_) << brokers.addresses << ' ' << url_ << '\n';
   thread_ = std::thread([this, arguments, build] { supervise(arguments, build); });

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/config/inherit.h"
+#include "common/config/memory_defaults.h"
 
 namespace config {
 namespace {
@@ -21,7 +22,7 @@ void for_each_setting(const BrokerLayers& layers, std::string_view name, Source 
         (layer != Source::kDynamicBroker || layers.set_value(name) == at->second))
       visit(at->second);
   }
-  if (layer == Source::kStaticBroker)
+  if (layer == Source::kStaticBroker && memory_default(layers.given, name) == nullptr)
     if (const auto given = layers.given_value(name)) visit(*given);
 }
 
@@ -39,9 +40,11 @@ std::vector<EntrySynonym> broker_synonyms(std::span<const Synonym> names,
       });
   for (const Synonym& synonym : names) {
     const Def* def = find(Resource::kBroker, synonym.name);
-    if (def != nullptr && def->default_value)
-      synonyms.push_back(
-          {std::string(synonym.name), std::string(*def->default_value), Source::kDefault});
+    if (def == nullptr || !def->default_value) continue;
+    const std::string* scaled = memory_default(layers.given, synonym.name);
+    synonyms.push_back({std::string(synonym.name),
+                        scaled != nullptr ? *scaled : std::string(*def->default_value),
+                        Source::kDefault});
   }
   return synonyms;
 }

@@ -5,12 +5,14 @@
 #include <vector>
 
 #include "common/base/version.h"
+#include "common/config/memory_defaults.h"
 #include "common/host/console_diag.h"
 #include "common/host/crash_report.h"
 #include "common/host/descriptor_limit.h"
 #include "common/host/load_config.h"
 #include "common/host/node_exit.h"
 #include "common/host/reactor/signals.h"
+#include "common/host/resources.h"
 
 namespace host {
 namespace {
@@ -29,6 +31,8 @@ int run(const NodeProgram& program, const Flags& flags) {
   };
   auto given = load_config(flags.file, flags.sets, program.role);
   if (!given) return refuse(given.error());
+  if (program.role == config::Program::kBroker)
+    config::add_memory_defaults(*given, usable_resources().memory_bytes);
   const auto config = config::BrokerConfig::from(std::move(*given));
   if (!config) return refuse(config.error().message);
   if (const auto checked = program.check(*config); !checked) return refuse(checked.error());

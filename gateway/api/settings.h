@@ -1,6 +1,7 @@
 // The gateway's configuration, as far as its node code needs it.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -22,6 +23,15 @@ struct Settings {
   std::int16_t schemas_replication_factor = -1;
   std::string schemas_compatibility = "BACKWARD";
   std::size_t schemas_size_max = 512 << 20;
+
+  // The budgets that all requests share shrink in proportion to the memory below this size, but not
+  // below an eighth, which still fits the largest request.
+  static constexpr std::size_t kAmpleMemorySize = std::size_t{2} << 30U;
+  std::size_t memory_size = kAmpleMemorySize;
+  std::size_t scaled_to_memory(std::size_t ample_size) const {
+    return ample_size * std::clamp(memory_size, kAmpleMemorySize / 8, kAmpleMemorySize) /
+           kAmpleMemorySize;
+  }
 };
 
 }  // namespace gateway

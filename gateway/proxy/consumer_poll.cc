@@ -353,7 +353,7 @@ void ConsumerInstance::keep_reading() {
   const bool has_backlog = !reading_->records.empty() || is_processing();
   const std::size_t others = has_backlog ? std::max<std::size_t>(reading_->leader_count, 1) - 1 : 0;
   set_kept_bytes(reading_->size + others * kInstanceFetchBytes);
-  if (all_kept_bytes_ > kKeptBytesMax) drop_reading();
+  if (all_kept_bytes_ > services_.settings.scaled_to_memory(kKeptBytesMax)) drop_reading();
 }
 
 void ConsumerInstance::set_kept_bytes(std::size_t size) {

@@ -197,6 +197,8 @@ io::Task<Try<void>> produce_objects(Destination to, JsonSplitter& splitter, Repo
 // The bytes that all of these requests hold.
 class HeldBytes {
  public:
+  explicit HeldBytes(const Settings& settings) : settings_(settings) {}
+
   void change(const std::string& user, std::size_t before, std::size_t after) {
     size_ = size_ - before + after;
     std::size_t& own = sizes_by_user_[user];
@@ -204,15 +206,17 @@ class HeldBytes {
     if (own == 0) sizes_by_user_.erase(user);
   }
   Try<void> check_room(const std::string& user) const {
-    if (size_ > kAllStreamsBytesMax)
+    if (size_ > settings_.scaled_to_memory(kAllStreamsBytesMax))
       return fail(503, "The gateway holds too many unfinished records. Send the rest again.");
     const auto own = sizes_by_user_.find(user);
-    if (!user.empty() && own != sizes_by_user_.end() && own->second > kUserStreamsBytesMax)
+    if (!user.empty() && own != sizes_by_user_.end() &&
+        own->second > settings_.scaled_to_memory(kUserStreamsBytesMax))
       return fail(429, "This user has too many unfinished records. Send the rest again.");
     return {};
   }
 
  private:
+  const Settings& settings_;
   std::size_t size_ = 0;
   std::map<std::string, std::size_t> sizes_by_user_;
 };
@@ -275,9 +279,8 @@ io::Task<Answer> post_v3_batch(Destination to) {
 void add_v3_record_routes(Services& services, Router& router, SchemaSource& schemas) {
   const std::string path = "/v3/clusters/{cluster_id}/topics/{topic_name}/records";
   router.add({.method = "POST", .path = path, .streams_body = true},
-             [&services, &schemas, held = std::make_shared<HeldBytes>()](Call& call) {
-               return post_v3_records({services, schemas, call}, held);
-             });
+             [&services, &schemas, held = std::make_shared<HeldBytes>(services.settings)](
+                 Call& call) { return post_v3_records({services, schemas, call}, held); });
   router.add({.method = "POST", .path = path + ":batch"}, [&services, &schemas](Call& call) {
     return post_v3_batch({services, schemas, call});
   });

@@ -28,13 +28,13 @@ io::Task<client::Try<SharedTopic>> topic_for(Caller& caller, std::string name,
 Try<void> check_room(const Services& services, const SharedProducer& producer) {
   // A user can have many credentials, so each of them takes no more than it leaves free.
   const std::size_t total = services.records.unacknowledged_size;
-  const bool has_share = total < kUnacknowledgedSizeMax &&
-                         producer.unacknowledged_size >= kUnacknowledgedSizeMax - total;
+  const std::size_t total_max = services.settings.scaled_to_memory(kUnacknowledgedSizeMax);
+  const bool has_share = total < total_max && producer.unacknowledged_size >= total_max - total;
   if (has_share || producer.unacknowledged_size >= kCallerUnacknowledgedSizeMax)
     return fail(429, "Too many of your records are waiting for the brokers. Try again later.");
   if (const auto span = producer.sender.throttled_for(); span >= client::kDeliveryTimeout)
     return fail(throttled_error(span));
-  if (total >= kUnacknowledgedSizeMax)
+  if (total >= total_max)
     return fail(503, "Too many records are waiting for the brokers. Try again later.");
   return {};
 }

@@ -13,6 +13,7 @@
 #include "common/config/load/properties.h"
 #include "common/config/load/text_file.h"
 #include "common/host/entropy.h"
+#include "common/host/resources.h"
 #include "common/host/secret_file.h"
 
 namespace gateway {
@@ -33,6 +34,7 @@ constexpr std::pair<std::string_view, std::string_view> kDefaults[] = {
     {"http.tls.location", ""},
     {"log.format", ""},
     {"log.level", "info"},
+    {"memory.bytes", "0"},
     {"read.only", "false"},
     {"request.timeout.ms", "30000"},
     {"sasl.jaas.config", "Module required;"},
@@ -82,9 +84,10 @@ class ValueReader {
     return *choices.begin();
   }
   bool flag(std::string_view key) { return one_of(key, {"false", "true"}) == "true"; }
-  int number(std::string_view key, int min, int max) {
+  template <class Number>
+  Number number(std::string_view key, Number min, Number max) {
     const std::string given(base::trim(text(key)));
-    int value = 0;
+    Number value = 0;
     const char* const end = given.data() + given.size();
     const auto parsed = std::from_chars(given.data(), end, value);
     if (parsed.ec == std::errc() && parsed.ptr == end && value >= min && value <= max) return value;
@@ -129,9 +132,13 @@ void read_listener(ValueReader& in, GatewayConfig& to) {
   }
   if (const std::string folder = in.text("http.tls.location"); !folder.empty())
     to.server_tls = config::TlsSettings{.keystore = folder};
-  to.gateway.responses_size_max =
-      static_cast<std::size_t>(in.number("http.responses.max.bytes", 1 << 20, INT32_MAX));
   Settings& settings = to.gateway.settings;
+  settings.memory_size = in.number<std::size_t>("memory.bytes", 0, INT64_MAX);
+  if (settings.memory_size == 0) settings.memory_size = host::usable_resources().memory_bytes;
+  constexpr std::string_view kResponses = "http.responses.max.bytes";
+  const auto responses = in.number<std::size_t>(kResponses, 1 << 20, INT32_MAX);
+  to.gateway.responses_size_max =
+      in.has(kResponses) ? responses : settings.scaled_to_memory(responses);
   settings.uses_tls = to.server_tls.has_value();
   settings.allowed_hosts = in.list("http.allowed.hosts");
   if (std::ranges::any_of(settings.allowed_hosts, [](auto& host) { return host.contains('/'); }))

@@ -50,5 +50,18 @@ TEST(GatewayConfig, TheManualListsEveryKey) {
     EXPECT_TRUE(key.starts_with("ssl.") || page.contains("`" + key + "`")) << key;
 }
 
+// Goal: the shared budgets follow the memory down to an eighth, unless one is configured.
+TEST(GatewayConfig, BudgetsShrinkWithTheMemory) {
+  const auto responses = [](const ConfigValues& values) {
+    return parse_config(values).value().gateway.responses_size_max;
+  };
+  EXPECT_EQ(responses({{"memory.bytes", "8000000000"}}), 96u << 20);
+  EXPECT_EQ(responses({{"memory.bytes", "1073741824"}}), 48u << 20);
+  EXPECT_EQ(responses({{"memory.bytes", "1"}}), 12u << 20);
+  EXPECT_EQ(responses({{"memory.bytes", "1"}, {"http.responses.max.bytes", "99999999"}}),
+            99999999u);
+  EXPECT_FALSE(parse_config({{"memory.bytes", "-1"}}));
+}
+
 }  // namespace
 }  // namespace gateway

@@ -97,7 +97,10 @@ io::IoResult<io::Address> listen(host::Reactor& reactor, const io::Address& addr
 void announce(base::Diag& diag, const GatewayConfig& config, const io::Address& address) {
   const std::string url = (config.server_tls ? "https://" : "http://") + address.to_string();
   diag.info(kComponent, "the gateway is listening",
-            {{"url", url}, {"version", base::release_version()}});
+            {{"url", url},
+             {"version", base::release_version()},
+             {"memory_bytes", std::to_string(config.gateway.settings.memory_size)},
+             {"responses_bytes", std::to_string(config.gateway.responses_size_max)}});
   const std::string& host = config.listen.host;
   if (host.starts_with("127.") || host == "localhost" || host == "::1") return;
   const bool uses_sasl = config.gateway.callers.client.connection.credentials.has_value();

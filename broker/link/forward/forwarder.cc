@@ -7,6 +7,7 @@
 #include "broker/link/core/limits.h"
 #include "common/base/min_in_sync.h"
 #include "common/base/mutant.h"
+#include "common/config/memory_defaults.h"
 #include "common/record/batch_view.h"
 
 namespace broker {
@@ -90,7 +91,8 @@ void Forwarder::forward(ForwardedWrite write) {
 std::optional<ForwardResult> Forwarder::refusal_of(const Route& route, const ForwardedWrite& write,
                                                    const BatchFingerprint& fingerprint) const {
   std::string reason = obstacle_of(route, *write.partition);
-  const std::size_t room = kForwardQueueBytesMax / (route.queue.is_stalled(now()) ? 2 : 1);
+  const std::size_t room = config::scaled_to_memory(node_.config.given, kForwardQueueBytesMax) /
+                           (route.queue.is_stalled(now()) ? 2 : 1);
   if (reason.empty() && ((queued_bytes_ > 0 && queued_bytes_ + write.batch.size() > room) ||
                          route.queue.size() >= kForwardPartitionBatchesMax)) {
     reason = "too many batches are waiting for the source";

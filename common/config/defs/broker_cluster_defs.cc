@@ -172,7 +172,8 @@ constexpr Def kDefs[] = {
      .level = 7,
      .store = to<&BrokerConfig::link_fetch_max_bytes>,
      .documentation = "The most bytes that a cluster link asks for in one request. A connection "
-                      "copies at most this much in each round trip, or one larger batch."},
+                      "copies at most this much in each round trip, or one larger batch. The "
+                      "default shrinks with moldau.memory.bytes."},
     {.name = "num.replica.fetchers",
      .type = Type::kInt,
      .default_value = "1",
@@ -205,7 +206,8 @@ constexpr Def kDefs[] = {
      .default_value = "10485760",
      .allowed = {.min = 0},
      .store = to<&BrokerConfig::replica_fetch_response_max_bytes>,
-     .documentation = "The maximum bytes that a follower fetches per request."},
+     .documentation = "The maximum bytes that a follower fetches per request. The default shrinks "
+                      "with moldau.memory.bytes."},
     {.name = "replica.fetch.wait.max.ms",
      .type = Type::kInt,
      .default_value = "500",

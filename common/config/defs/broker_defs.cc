@@ -181,7 +181,15 @@ constexpr Def kDefs[] = {
          "The memory for requests that are being received or handled and for unsent responses, on "
          "all connections together. "
          "Above half of it, large requests are delayed. Above all of it, the connections that have "
-         "held the most for the longest are closed."},
+         "held the most for the longest are closed. The default shrinks with moldau.memory.bytes."},
+    {.name = "moldau.memory.bytes",
+     .type = Type::kLong,
+     .default_value = "0",
+     .allowed = {.min = 0},
+     .level = 11,
+     .documentation =
+         "The memory that a broker sizes its buffers and caches for. They shrink in proportion "
+         "below 4 GiB. 0 means the limit of its cgroup, or else the machine's memory."},
     {.name = "moldau.metrics.kafka.names",
      .type = Type::kBoolean,
      .default_value = "false",
@@ -194,7 +202,8 @@ constexpr Def kDefs[] = {
      .allowed = {.min = 0, .max = 1024},
      .store = to<&BrokerConfig::reactors>,
      .documentation =
-         "The number of event loop threads that serve connections. 0 means one per CPU core."},
+         "The number of event loop threads that serve connections. 0 means one for each CPU that "
+         "the affinity and the cgroup's quota allow, or fewer if moldau.memory.bytes is small."},
     {.name = "node.id",
      .type = Type::kInt,
      .default_value = std::nullopt,

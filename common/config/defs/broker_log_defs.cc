@@ -32,7 +32,8 @@ constexpr Def kDefs[] = {
      .allowed = {.min = 1024},
      .change = Change::kClusterWide,
      .store = to<&CleanerConfig::dedupe_buffer_bytes>,
-     .documentation = "The total memory for key deduplication across all cleaner threads."},
+     .documentation = "The total memory for key deduplication across all cleaner threads. The "
+                      "default shrinks with moldau.memory.bytes."},
     {.name = "log.cleaner.delete.retention.ms",
      .type = Type::kLong,
      .default_value = "86400000",

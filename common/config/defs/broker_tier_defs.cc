@@ -263,7 +263,8 @@ constexpr Def kBrokerTierDefs[] = {
      .change = Change::kClusterWide,
      .level = 6,
      .store = to<&TierLimits::index_cache_bytes>,
-     .documentation = "The maximum size of the cached indexes of segments in the bucket."},
+     .documentation = "The maximum size of the cached indexes of segments in the bucket. The "
+                      "default shrinks with moldau.memory.bytes."},
     {.name = "remote.log.manager.copier.thread.pool.size",
      .type = Type::kInt,
      .default_value = "10",

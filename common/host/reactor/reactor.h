@@ -30,6 +30,8 @@ namespace host {
 struct ReactorOptions {
   // Per connection and turn, for fairness between connections.
   std::size_t receive_bytes_per_turn = 1 << 20;
+  // A read takes no more than this, unless the handler wants more for an incomplete frame.
+  std::size_t unannounced_bytes_max = 1 << 20;
   std::size_t send_bytes_per_turn = 1 << 20;
   // Of TLS, begun by all connections together: each takes half a millisecond.
   std::size_t handshakes_per_turn = 8;

@@ -175,7 +175,10 @@ void TcpConnection::receive() {
   if (!is_past_handshake()) return;
   input_.open(reactor_.receive_pool);
   const base::MutableBytes room = input_.room();
-  const auto got = read(room.first(std::min(room.size(), reactor_.options.receive_bytes_per_turn)));
+  const std::size_t asked =
+      std::max(wanted_ - std::min(wanted_, input_.size()), reactor_.options.unannounced_bytes_max);
+  const auto got =
+      read(room.first(std::min({room.size(), asked, reactor_.options.receive_bytes_per_turn})));
   input_.received(got.bytes);
   reactor_.stats.bytes_received.add(got.bytes);
   hand_over();
