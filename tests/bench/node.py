@@ -104,7 +104,7 @@ def has_leaders(body, with_topic):
 
 
 class Moldau(Measured, nodes.Moldau):
-    defaults = {}
+    defaults = {"moldau.memory.bytes": 4 << 30}  # The cgroup is there to bound the page cache, and not the buffers.
 
     def __init__(self, folder, control, binary, settings=None, port=None):
         super().__init__(folder, binary, settings, port=port)

@@ -9,32 +9,13 @@ import os
 import subprocess
 import sys
 
+from harness.cgroup import IS_V2, Cgroup
+from harness.deps import Missing
+
 CACHE = 384 << 20  # page cache of either broker
 # What it needs besides: Kafka its heap of 1 GiB and what else its JVM takes, Moldau about its RSS after load.
 OWN = {"kafka": 1400 << 20, "moldau": 64 << 20, "floor": 64 << 20}
 CYCLE = 3 * CACHE  # to be written before anything is measured
-
-
-class Cgroup:
-    """A memory cgroup of one broker. Made before the broker starts, removed after it has ended."""
-
-    def __init__(self, root, name, limit_file, limit):
-        self.path = os.path.join(root, name)
-        os.mkdir(self.path)
-        try:
-            with open(os.path.join(self.path, limit_file), "w") as file:
-                file.write(str(limit))
-        except OSError:
-            os.rmdir(self.path)
-            raise
-
-    def enter(self, pid=None):
-        """Moves the process into it, the calling one when none is named."""
-        with open(os.path.join(self.path, "cgroup.procs"), "w") as file:
-            file.write(str(pid or os.getpid()))
-
-    def remove(self):
-        os.rmdir(self.path)
 
 
 class Control:
@@ -42,28 +23,24 @@ class Control:
 
     def __init__(self):
         self.count = 0
-        self.kind, self.root, self.limit_file = "none", None, None
-        for kind, root, limit_file in (("cgroup v1", "/sys/fs/cgroup/memory", "memory.limit_in_bytes"),
-                                       ("cgroup v2", "/sys/fs/cgroup", "memory.max")):
-            try:
-                Cgroup(root, f"moldau-bench-{os.getpid()}-probe", limit_file, CACHE).remove()
-            except OSError:
-                continue
-            self.kind, self.root, self.limit_file = kind, root, limit_file
-            break
+        try:
+            Cgroup(f"moldau-bench-{os.getpid()}-probe", CACHE).remove()
+            self.kind = "cgroup v2" if IS_V2 else "cgroup v1"
+        except Missing:
+            self.kind = "none"
 
     def describe(self):
-        if self.root:
+        if self.kind != "none":
             return (f"{self.kind}: each broker in a memory cgroup with {CACHE >> 20} MiB of page cache "
                     f"(and {OWN['kafka'] >> 20} MiB for Kafka, {OWN['moldau'] >> 20} MiB for Moldau), cycled before the runs")
         return "not controlled: no memory cgroup can be made here"
 
     def group(self, side):
         """A group for one broker, or None."""
-        if not self.root:
+        if self.kind == "none":
             return None
         self.count += 1
-        return Cgroup(self.root, f"moldau-bench-{os.getpid()}-{self.count}", self.limit_file, CACHE + OWN[side])
+        return Cgroup(f"moldau-bench-{os.getpid()}-{self.count}", CACHE + OWN[side])
 
 
 _PROBE = ("import os, sys, time\n"

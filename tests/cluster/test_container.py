@@ -1,0 +1,118 @@
+"""Threads and memory budgets follow the CPU affinity and the limits of a real cgroup."""
+
+import contextlib
+import os
+import select
+import struct
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+from harness import deps, sanitizer, wire
+from harness.cgroup import Cgroup
+from harness.checks import check, equal
+from harness.cluster import Cluster, Commands
+from harness.node import Moldau
+from harness.process import kill_all, spawn
+from harness.wait import until
+
+CLIENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "overload_client.py")
+MEMORY = 256 << 20
+PRODUCERS, CONSUMERS, ROUNDS = 300, 30, 2
+STALLED_READERS, SEARCHES, PARTITIONS = 200, 16, 4
+
+
+@contextlib.contextmanager
+def container(memory, cpus):
+    group = Cgroup(f"moldau-test-{os.getpid()}", memory, cpus)
+    try:
+        yield group
+    finally:
+        kill_all()
+        group.remove()
+
+
+def follow_affinity(folder, binaries):
+    for settings, reactors in (({}, 1), ({"moldau.reactors": 3}, 3)):
+        node = Moldau(folder, f"{binaries}/moldau", settings)
+        node.before_exec = lambda: os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+        node.start()
+        equal(node.metric("moldau_reactors"), reactors, f"reactors on one CPU with {settings}")
+        node.stop()
+
+
+def share_a_cgroup(folder, binaries):
+    """The gateway gets a quarter of 2 GiB, the controller 32 MiB, and each broker half of the rest."""
+    with container(2 << 30, 1) as group:
+        node = Moldau(folder, f"{binaries}/moldau", {"log.cleaner.dedupe.buffer.size": 123456789},
+                      flags=["--brokers", "2", "--controllers", "1", "--gateway-port", "0"])
+        node.before_exec = group.enter
+        node.launch()
+        until("the gateway starts", 60, lambda: "memory_bytes=536870912" in text_of(f"{node.data}/gateway.log"))
+        equal(node.metric("moldau_reactors"), 1, "reactors with a quota of one CPU")
+        configs = Commands(binaries, node.bootstrap).run("config", "get", "broker", "1").splitlines()
+        values = dict(line.split()[:2] for line in configs if len(line.split()) > 1)
+        equal(values["moldau.inflight.max.bytes"], str((752 << 20) // 8), "the default that DescribeConfigs shows")
+        equal(values["log.cleaner.dedupe.buffer.size"], "123456789", "a configured budget")
+
+
+def text_of(path):
+    with contextlib.suppress(FileNotFoundError), open(path) as file:
+        return file.read()
+    return ""
+
+
+def search_by_time(broker, partition):
+    """The broker has to decompress the partition's first batch."""
+    query = wire.string("packed") + wire.array([struct.pack(">iq", partition, 1)])
+    with wire.Connection(broker, timeout=120) as connection:
+        connection.ask(wire.LIST_OFFSETS, 1, struct.pack(">i", -1) + wire.array([query]))
+
+
+def overload(broker):
+    """Returns the clients' summary. Readers that never read and searches by time join them once there are records."""
+    client = spawn([deps.python(), CLIENT, broker.bootstrap, *map(str, (PRODUCERS, CONSUMERS, ROUNDS))],
+                   stdout=subprocess.PIPE, text=True)
+    equal(select.select([client.stdout], [], [], 120)[0], [client.stdout], "the first round ends")
+    with contextlib.ExitStack() as stack, ThreadPoolExecutor(SEARCHES) as pool:
+        for number in range(STALLED_READERS):
+            fetch = wire.frame(wire.FETCH, 4, wire.fetch_body("large", 0, number % PARTITIONS, bytes_max=50 << 20))
+            stack.enter_context(wire.Connection(broker)).send(fetch)
+        list(pool.map(lambda number: search_by_time(broker, number % PARTITIONS), range(SEARCHES)))
+        until("the clients finish", 240, lambda: client.poll() is not None or not broker.alive())
+    check(broker.alive(), "the broker has exited")
+    summary = client.communicate()[0].splitlines()[-1]
+    equal(client.returncode, 0, f"the exit status of the clients: {summary}")
+    return summary
+
+
+def survive_overload(folder, binaries):
+    """The limited broker leads half of the partitions, and follows the others."""
+    # Under a sanitizer, most of the memory is the sanitizer's. The broker is then only told the limit.
+    with container(64 * MEMORY if sanitizer.NAME else MEMORY, 2 if sanitizer.NAME else 0.5) as group:
+        cluster = Cluster(folder, binaries, brokers=2, controllers=1, settings={"log.cleaner.backoff.ms": 100})
+        broker = cluster.broker(1)
+        del broker.settings["moldau.reactors"]
+        broker.settings |= {"moldau.memory.bytes": MEMORY} if sanitizer.NAME else {}
+        broker.before_exec = group.enter
+        cluster.start()
+        create = ["topic", "create", "-p", str(PARTITIONS), "-r", "2"]
+        commands = Commands(binaries, cluster.bootstrap)
+        commands.run(*create, "large", "packed")
+        commands.run(*create, "compacted", "-c", "cleanup.policy=compact", "-c", "segment.ms=100",
+                     "-c", "min.cleanable.dirty.ratio=0.01")
+        try:
+            summary = overload(broker)
+        finally:
+            equal(group.oom_kills(), 0, "processes that were killed for lack of memory")
+        check("use too much memory" not in broker.log(), f"the broker closed connections:\n{broker.log()[-2000:]}")
+        until("logs are compacted", 60, lambda: broker.metric("moldau_compaction_rounds_total") > 0)
+        peak = broker.memory("VmHWM")
+        cluster.stop_cleanly()
+        return f"{summary}; the broker's peak was {peak >> 20} MiB"
+
+
+def run_container(suite, binaries):
+    for name, test in (("the number of reactors follows the CPU affinity", follow_affinity),
+                       ("the processes of moldau dev share the limits of their cgroup", share_a_cgroup),
+                       ("an overloaded broker with 256 MiB and half a core slows its clients down", survive_overload)):
+        suite.run_in_folder(f"container: {name}", lambda folder, test=test: test(folder, binaries))
