@@ -26,7 +26,7 @@ struct Settings {
 
   // The budgets that all requests share shrink in proportion to the memory below this size, but not
   // below an eighth, which still fits the largest request.
-  static constexpr std::size_t kAmpleMemorySize = std::size_t{2} << 30U;
+  static constexpr std::size_t kAmpleMemorySize = std::size_t{1} << 30U;
   std::size_t memory_size = kAmpleMemorySize;
   std::size_t scaled_to_memory(std::size_t ample_size) const {
     return ample_size * std::clamp(memory_size, kAmpleMemorySize / 8, kAmpleMemorySize) /

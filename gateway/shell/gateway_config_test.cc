@@ -56,7 +56,7 @@ TEST(GatewayConfig, BudgetsShrinkWithTheMemory) {
     return parse_config(values).value().gateway.responses_size_max;
   };
   EXPECT_EQ(responses({{"memory.bytes", "8000000000"}}), 96u << 20);
-  EXPECT_EQ(responses({{"memory.bytes", "1073741824"}}), 48u << 20);
+  EXPECT_EQ(responses({{"memory.bytes", "536870912"}}), 48u << 20);
   EXPECT_EQ(responses({{"memory.bytes", "1"}}), 12u << 20);
   EXPECT_EQ(responses({{"memory.bytes", "1"}, {"http.responses.max.bytes", "99999999"}}),
             99999999u);

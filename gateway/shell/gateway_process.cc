@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "common/base/version.h"
+#include "common/host/allocator.h"
 #include "common/host/crash_report.h"
 #include "common/host/descriptor_limit.h"
 #include "common/host/entropy.h"
@@ -145,7 +146,13 @@ int run_gateway(GatewayConfig config) {
     return host::kExitBadConfig;
   }
   host::BlockingPool pool({.follow_caller = false, .diag = &diag});
-  host::Reactor reactor(pool, {.diag = &diag});
+  host::ReactorOptions options{.diag = &diag};
+  if (config.gateway.settings.memory_size < Settings::kAmpleMemorySize) {
+    // What a connection has read before its request gets memory is in no budget.
+    options.unannounced_bytes_max = http::kReadAheadBytesMax;
+    host::return_memory_at_once();
+  }
+  host::Reactor reactor(pool, options);
   std::optional<host::TlsNet> tls_net;
   if (tls->client != nullptr) tls_net.emplace(reactor, *tls->client);
   io::Net& net = tls_net ? static_cast<io::Net&>(*tls_net) : reactor;
