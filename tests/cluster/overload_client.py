@@ -7,6 +7,7 @@ usage: overload_client.py BOOTSTRAP PRODUCERS CONSUMERS ROUNDS"""
 import os
 import sys
 import time
+from typing import Any
 
 from confluent_kafka import Consumer, Producer, TopicPartition
 
@@ -15,30 +16,31 @@ NOISE = os.urandom(900_000)
 ZEROS = bytes(30 << 20)  # This is almost max.decompressed.message.bytes.
 BOOTSTRAP = sys.argv[1]
 PRODUCERS, CONSUMERS, ROUNDS = map(int, sys.argv[2:5])
-acknowledged = {}
-errors = []
+Key = tuple[str, bytes]  # This is a topic and the key of a record.
+acknowledged: dict[Key, int] = {}
+errors: list[object] = []
 
 
-def on_delivery(error, message):
+def on_delivery(error: Any, message: Any) -> None:
     if error:
         errors.append(error)
     else:
         acknowledged[message.topic(), message.key()] = len(message)
 
 
-def producer(**more):
+def producer(**more: Any) -> Any:
     return Producer({"bootstrap.servers": BOOTSTRAP, "acks": "all", "log_level": 0, "on_delivery": on_delivery,
                      "request.timeout.ms": 120_000, "socket.timeout.ms": 120_000, **more})
 
 
-def consumer(topics, **more):
+def consumer(topics: list[str], **more: Any) -> Any:
     made = Consumer({"bootstrap.servers": BOOTSTRAP, "group.id": "unused", "enable.auto.commit": False, "log_level": 0,
                      "max.partition.fetch.bytes": 50 << 20, "check.crcs": True, **more})
     made.assign([TopicPartition(topic, index, 0) for topic in topics for index in range(PARTITIONS)])
     return made
 
 
-def write(producers, packer, round_):
+def write(producers: list[Any], packer: Any, round_: int) -> None:
     for number, each in enumerate(producers):
         for record in range(2):
             each.produce("large", NOISE, f"{round_}-{number}-{record}", number % PARTITIONS)
@@ -49,9 +51,11 @@ def write(producers, packer, round_):
         packer.produce("compacted", b"v", f"{round_}-{number % 15_000}", number % PARTITIONS)
 
 
-def read_back():
+def read_back() -> list[Key]:
     reader = consumer(TOPICS, **{"enable.partition.eof": True, "fetch.queue.backoff.ms": 10})
-    stored, ended, deadline = {}, set(), time.monotonic() + 120
+    stored: dict[Key, int] = {}
+    ended: set[tuple[str, int]] = set()
+    deadline = time.monotonic() + 120
     while len(ended) < len(TOPICS) * PARTITIONS and time.monotonic() < deadline:
         for message in reader.consume(100, 0.1):
             if message.error():
@@ -61,7 +65,7 @@ def read_back():
     return [key for key, size in acknowledged.items() if stored.get(key) != size]
 
 
-def main():
+def main() -> str | None:
     producers = [producer() for _ in range(PRODUCERS)]
     packer = producer(**{"compression.type": "zstd", "message.max.bytes": 64 << 20, "enable.idempotence": True})
     readers = []

@@ -1,18 +1,21 @@
 """Threads and memory budgets follow the CPU affinity and the limits of a real cgroup."""
 
 import contextlib
+import functools
 import os
 import select
 import struct
 import subprocess
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import deps, sanitizer, wire
 from harness.cgroup import Cgroup
 from harness.checks import check, equal
-from harness.cluster import Cluster, Commands
+from harness.cluster import Broker, Cluster, Commands
 from harness.node import Moldau
 from harness.process import kill_all, spawn
+from harness.suite import Suite
 from harness.wait import until
 
 CLIENT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "overload_client.py")
@@ -22,7 +25,7 @@ STALLED_READERS, SEARCHES, PARTITIONS = 200, 16, 4
 
 
 @contextlib.contextmanager
-def container(memory, cpus):
+def container(memory: int, cpus: float) -> Iterator[Cgroup]:
     group = Cgroup(f"moldau-test-{os.getpid()}", memory, cpus)
     try:
         yield group
@@ -31,7 +34,7 @@ def container(memory, cpus):
         group.remove()
 
 
-def follow_affinity(folder, binaries):
+def follow_affinity(folder: str, binaries: str) -> None:
     for settings, reactors in (({}, 1), ({"moldau.reactors": 3}, 3)):
         node = Moldau(folder, f"{binaries}/moldau", settings)
         node.before_exec = lambda: os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
@@ -40,7 +43,7 @@ def follow_affinity(folder, binaries):
         node.stop()
 
 
-def share_a_cgroup(folder, binaries):
+def share_a_cgroup(folder: str, binaries: str) -> None:
     """The gateway gets a quarter of 2 GiB, the controller 32 MiB, and each broker half of the rest."""
     with container(2 << 30, 1) as group:
         node = Moldau(folder, f"{binaries}/moldau", {"log.cleaner.dedupe.buffer.size": 123456789},
@@ -50,25 +53,25 @@ def share_a_cgroup(folder, binaries):
         until("the gateway starts", 60, lambda: "memory_bytes=536870912" in text_of(f"{node.data}/gateway.log"))
         equal(node.metric("moldau_reactors"), 1, "reactors with a quota of one CPU")
         configs = Commands(binaries, node.bootstrap).run("config", "get", "broker", "1").splitlines()
-        values = dict(line.split()[:2] for line in configs if len(line.split()) > 1)
-        equal(values["moldau.inflight.max.bytes"], str((752 << 20) // 8), "the default that DescribeConfigs shows")
-        equal(values["log.cleaner.dedupe.buffer.size"], "123456789", "a configured budget")
+        values = {words[0]: words[1:] for words in map(str.split, configs) if words}
+        equal(values["moldau.inflight.max.bytes"], ["default", str((752 << 20) // 8)], "a budget in DescribeConfigs")
+        equal(values["log.cleaner.dedupe.buffer.size"], ["file", "123456789"], "a configured budget")
 
 
-def text_of(path):
+def text_of(path: str) -> str:
     with contextlib.suppress(FileNotFoundError), open(path) as file:
         return file.read()
     return ""
 
 
-def search_by_time(broker, partition):
+def search_by_time(broker: Broker, partition: int) -> None:
     """The broker has to decompress the partition's first batch."""
     query = wire.string("packed") + wire.array([struct.pack(">iq", partition, 1)])
     with wire.Connection(broker, timeout=120) as connection:
         connection.ask(wire.LIST_OFFSETS, 1, struct.pack(">i", -1) + wire.array([query]))
 
 
-def overload(broker):
+def overload(broker: Broker) -> str:
     """Returns the clients' summary. Readers that never read and searches by time join them once there are records."""
     client = spawn([deps.python(), CLIENT, broker.bootstrap, *map(str, (PRODUCERS, CONSUMERS, ROUNDS))],
                    stdout=subprocess.PIPE, text=True)
@@ -80,12 +83,12 @@ def overload(broker):
         list(pool.map(lambda number: search_by_time(broker, number % PARTITIONS), range(SEARCHES)))
         until("the clients finish", 240, lambda: client.poll() is not None or not broker.alive())
     check(broker.alive(), "the broker has exited")
-    summary = client.communicate()[0].splitlines()[-1]
+    summary: str = client.communicate()[0].splitlines()[-1]
     equal(client.returncode, 0, f"the exit status of the clients: {summary}")
     return summary
 
 
-def survive_overload(folder, binaries):
+def survive_overload(folder: str, binaries: str) -> str:
     """The limited broker leads half of the partitions, and follows the others."""
     # Under a sanitizer, most of the memory is the sanitizer's. The broker is then only told the limit.
     with container(64 * MEMORY if sanitizer.NAME else MEMORY, 2 if sanitizer.NAME else 0.5) as group:
@@ -111,8 +114,8 @@ def survive_overload(folder, binaries):
         return f"{summary}; the broker's peak was {peak >> 20} MiB"
 
 
-def run_container(suite, binaries):
+def run_container(suite: Suite, binaries: str) -> None:
     for name, test in (("the number of reactors follows the CPU affinity", follow_affinity),
                        ("the processes of moldau dev share the limits of their cgroup", share_a_cgroup),
                        ("an overloaded broker with 256 MiB and half a core slows its clients down", survive_overload)):
-        suite.run_in_folder(f"container: {name}", lambda folder, test=test: test(folder, binaries))
+        suite.run_in_folder(f"container: {name}", functools.partial(test, binaries=binaries))
