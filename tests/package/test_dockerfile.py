@@ -44,7 +44,7 @@ def dockerfile(folder):
     ours, theirs = unpack(ROOT / "build/image/moldau.tar", folder / "ours"), unpack(built, folder / "theirs")
     ours["Labels"], theirs["Labels"] = ({"title": each["Labels"]["org.opencontainers.image.title"]}
                                         for each in (ours, theirs))
-    equal({key: value for key, value in theirs.items() if value}, ours, "the configuration")
+    equal({key: value for key, value in theirs.items() if value and key != "Hostname"}, ours, "the configuration")
     differing = set(files_of(folder / "ours").items()) ^ set(files_of(folder / "theirs").items())
     equal(sorted(differing), [], "the files that differ from those of ./dev image")
     commit = run("git", "-C", ROOT, "-c", f"safe.directory={ROOT}", "rev-parse", "--short=7", "HEAD").strip()

@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -241,8 +240,9 @@ TEST(ReactorPool, SpreadsConnections) {
 // Goal: a signal is an event of the reactor, and a peer that is gone does not kill the process.
 // Method: a child process that signals itself and writes to a broken pipe; its exit code.
 TEST(Signals, ArriveOnTheReactor) {
-  const pid_t child = fork();
-  if (child == 0) {
+  // The child starts threads, which is safe only in a program that was executed anew.
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto child = [] {
     block_signals();
     ReactorThread server;
     std::promise<int> number;
@@ -256,11 +256,8 @@ TEST(Signals, ArriveOnTheReactor) {
     if (number.get_future().get() != SIGTERM) _exit(3);
     server.stop();
     _exit(0);
-  }
-  int status = 0;
-  waitpid(child, &status, 0);
-  EXPECT_TRUE(WIFEXITED(status));
-  EXPECT_EQ(WEXITSTATUS(status), 0);
+  };
+  EXPECT_EXIT(child(), testing::ExitedWithCode(0), "");
 }
 
 // Goal: pinned reactors work, even where pinning is refused. Method: a pool of three on whatever
