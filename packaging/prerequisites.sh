@@ -13,8 +13,8 @@ declare -A groups=(
   [client]="kcat librdkafka-dev python3-venv"
   [java]="default-jdk-headless maven"
   [chaos]="iproute2 nftables e2fsprogs curl python3-venv"
-  [kube]="containerd runc nftables containernetworking-plugins iproute2 procps openssl ca-certificates kcat python3-venv
-    python3-yaml curl"
+  [kube]="containerd,containerd.io runc,containerd.io nftables containernetworking-plugins iproute2 procps kmod openssl
+    ca-certificates kcat python3-venv python3-yaml curl"
 )
 groups[build]="cmake ninja-build ccache clang-19 lld-19 llvm-19 libclang-rt-19-dev pkg-config python3 protobuf-compiler
   ${groups[libraries]}"

@@ -2,6 +2,7 @@
 # A node: process 1 of its own network, pid and mount namespaces.
 . "$(dirname "$0")/env.sh"
 i=$1
+enter_cgroups "$i" || exit
 N=$KUBELAB_DIR/n$i
 cd "$N" || exit
 mount --make-rshared /
@@ -12,6 +13,8 @@ for d in kubelet:/var/lib/kubelet containerd:/var/lib/containerd cni:/var/lib/cn
   mount --bind "$N/${d%%:*}" "${d#*:}"
 done
 echo "nameserver $CP_IP" >resolv.conf # nothing outside the lab is to be asked
+# With systemd-resolved, the file is a link into /run, which is empty here.
+[ -e /etc/resolv.conf ] || install -D /dev/null "$(readlink -m /etc/resolv.conf)"
 mount --bind "$N/resolv.conf" /etc/resolv.conf
 for f in vm/overcommit_memory kernel/panic kernel/panic_on_oops; do # the kubelet sets these, the host's
   cat "/proc/sys/$f" >"${f#*/}.sysctl"
@@ -54,7 +57,7 @@ kind: KubeletConfiguration
 authentication: {anonymous: {enabled: true}, webhook: {enabled: false}}
 authorization: {mode: AlwaysAllow}
 cgroupDriver: cgroupfs
-cgroupRoot: /$CGROUP/n$i
+cgroupRoot: $POD_CGROUP
 clusterDNS: ["$CP_IP"]
 clusterDomain: cluster.local
 containerRuntimeEndpoint: unix:///run/containerd/containerd.sock

@@ -7,6 +7,8 @@ D=$KUBELAB_DIR
 mkdir -p "$D"/{cp,pv,images}
 chmod 711 "$D" "$D/pv"
 cd "$D"
+# Replies from a Service's Pod on the same node need this module, which the kernel does not load by itself.
+[ -d /proc/sys/net/bridge ] || modprobe br_netfilter
 
 start() { # NAME COMMAND...: a process that leads its own session
   local name=$1
@@ -58,18 +60,6 @@ cp=$(cat cp.pid)
 await_namespace "$cp"
 alive forward || start forward python3 "$HERE/forward.py" "$cp" "$KUBELAB_PORT"
 
-node_cgroups() { # NODE
-  local c g
-  # What a node that was killed left makes the next kubelet start slowly.
-  find /sys/fs/cgroup/*/"$CGROUP/$1" -mindepth 1 -depth -type d -exec rmdir {} + 2>/dev/null || true
-  for c in cpu cpuacct cpuset memory devices freezer blkio pids systemd; do
-    for g in "$CGROUP" "$CGROUP/$1"; do
-      g=/sys/fs/cgroup/$c/$g
-      mkdir -p "$g"
-      if [ $c = cpuset ]; then for f in cpus mems; do cat "$g/../cpuset.$f" >"$g/cpuset.$f"; done; fi
-    done
-  done
-}
 in_cp() { nsenter -t "$cp" -n "$@"; }
 
 for i in $(seq "$KUBELAB_NODES"); do
@@ -79,7 +69,7 @@ for i in $(seq "$KUBELAB_NODES"); do
   kubeconfig "$n/kubelet.conf" "system:node:$n" "https://$CP_HOST:6443"
   kubeconfig "$n/proxy.conf" system:kube-proxy "https://$CP_HOST:6443"
   chmod 600 "$n"/*.conf
-  node_cgroups "$n"
+  create_cgroups "$n"
   isolated "$n" "$HERE/node.sh" "$i"
   pid=$(cat "$n.pid")
   await_namespace "$pid"
@@ -99,7 +89,7 @@ done
 kubectl apply -f "$HERE/storage.yaml" >/dev/null
 for i in $(seq "$KUBELAB_NODES"); do
   until kubectl wait --for=condition=Ready "node/n$i" --timeout=60s >/dev/null 2>&1; do
-    alive "n$i" || { tail "$D/n$i"/*.log >&2; exit 1; }
+    alive "n$i" || { tail "$D/n$i.log" "$D/n$i"/*.log >&2; exit 1; }
     sleep 0.1
   done
 done
