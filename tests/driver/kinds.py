@@ -57,8 +57,7 @@ KINDS = {
                  needs="@client openssl", wants="@java"),
     "tiered": Kind("tiered storage and restores, with MinIO (long: faults, Java clients and Apache Kafka)",
                    "python3 tests/tiered/run.py --binaries {bin}", long="--long", options="--only",
-                   targets=PROGRAMS + " s3-client", needs="@client openssl", wants="@java",
-                   probe="python3 tests/tiered/run.py --check"),
+                   targets=PROGRAMS + " s3-client", needs="@client openssl", wants="@java"),
     "cluster": Kind("clusters that lose nodes and disks", "python3 tests/cluster/run.py --binaries {bin}",
                     options="--only --seed", needs="@client", wants="@java e2fsprogs xfsprogs btrfs-progs bindfs"),
     "security": Kind("TLS, authentication, ACLs and quotas (long: every client with every mechanism)",
@@ -83,7 +82,7 @@ KINDS = {
                  needs="@kube", wants="@java", long_wants="postgresql busybox-static", root=True,
                  probe="./dev kube check", uses_image=True),
     "chart": Kind("the Helm chart and the manifests", "python3 tests/chart/run.py", options="--only",
-                  targets="", needs="@build python3-yaml"),
+                  targets="", needs="@build python3-yaml python3-venv"),
     "sim": Kind("simulator workloads and seeded defects (long: twenty times the seeds)",
                 "python3 tests/lint/sim_seeds.py {bin}/sim", long="--long", targets="simulators", computes=True),
     # The fuzz preset has both sanitizers and libFuzzer's hooks, so one build serves both kinds.

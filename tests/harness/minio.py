@@ -7,7 +7,6 @@ import hashlib
 import hmac
 import http.client
 import os
-import shutil
 import ssl
 import urllib.parse
 from collections.abc import Mapping
@@ -27,21 +26,17 @@ ACCESS_KEY, SECRET_KEY, REGION = "testkey", "testsecret123", "us-east-1"
 
 
 def minio_program() -> str:
-    """Returns the program that MOLDAU_MINIO names, or else conda-forge's build, or else the one on the PATH."""
+    """Returns the program that MOLDAU_MINIO names, or else conda-forge's build, which it installs once."""
     if named := os.environ.get("MOLDAU_MINIO"):
         return named
     folder = os.path.join(deps.CACHE, f"minio-{VERSION}")
-    tool = deps.conda_tool()
-    if not tool and (installed := shutil.which("minio")):
-        return installed
     with deps.once(folder) as fill:
         if fill:
-            if not tool:
-                raise deps.Missing("MinIO is not installed. Put minio or micromamba on the PATH, or set MOLDAU_MINIO.")
             try:
                 deps.conda_programs(folder, ["minio"], f"minio-server={VERSION}")
-            except RuntimeError as error:
-                raise deps.Missing(f"{tool} cannot install MinIO from conda-forge: {str(error)[-500:]}") from error
+            except (RuntimeError, deps.Missing) as error:
+                raise deps.Missing("MinIO cannot be installed from conda-forge, so install it yourself and set "
+                                   f"MOLDAU_MINIO to the program. The cause: {str(error).strip()[-300:]}") from error
     return f"{folder}/minio"
 
 

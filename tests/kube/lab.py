@@ -51,11 +51,10 @@ def build():
 
 def install(folder):
     """The programs as conda-forge has them. False where that cannot be."""
-    if not deps.conda_tool():
-        return False
+    packages = [line for line in Path(SOURCES, "packages.txt").read_text().splitlines() if not line.startswith("#")]
     try:
-        deps.conda_programs(folder, (*PROGRAMS, "helm"), "--file", os.path.join(SOURCES, "packages.txt"))
-    except RuntimeError as error:
+        deps.conda_programs(folder, (*PROGRAMS, "helm"), *packages)
+    except (RuntimeError, deps.Missing) as error:
         print(f"kube: conda-forge's packages cannot be installed: {str(error)[-2000:]}", file=sys.stderr, flush=True)
         return False
     return True

@@ -22,15 +22,13 @@ def main() -> int:
     parser.add_argument("--binaries", type=Path, default=Path("build/release/bin"))
     parser.add_argument("--only", default="", help="Run only the tests whose names contain one of these words.")
     parser.add_argument("--long", action="store_true", help="Also run the tests that take long.")
-    parser.add_argument("--check", action="store_true", help="Only install MinIO, or say why that is not possible.")
     arguments = parser.parse_args()
     try:
         minio_program()
     except deps.Missing as reason:
-        print(reason)
-        return 1
-    if arguments.check:
-        return 0
+        suite = Suite("tiered")
+        suite.report("tiered: all tests", "skip", str(reason), 0)
+        return suite.finish()
     if sys.executable != (python := deps.python()):
         os.execv(python, [python, *sys.argv])
     # Nodes must never find the credentials or the endpoints of the person who runs the tests.
