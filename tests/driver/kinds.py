@@ -8,6 +8,7 @@ IMAGE = "python3 operator/image/image.py --binaries {bin}"
 ON_X86 = """sh -c '[ "$(uname -m)" = x86_64 ] || ! echo the cross build runs only on x86-64'"""
 CLIENT = "python3 tests/client/run.py --moldau {bin}/moldau"
 CLIENT_OPTIONS = "--only --against --cluster --compare --seed --seeds --record --install --keep"
+KUBE_OPTIONS = "--only --dir --keep --context --kubeconfig --load"
 
 
 @dataclass(frozen=True)
@@ -78,7 +79,7 @@ KINDS = {
                           "curl"),
     "kube": Kind("the operator on a real Kubernetes (long: all scenarios)",
                  "python3 tests/kube/run.py --binaries {bin}", long="--all",
-                 options="--only --all --dir --keep", targets=IMAGE_PROGRAMS, preset="release", before=(IMAGE,),
+                 options="--all " + KUBE_OPTIONS, targets=IMAGE_PROGRAMS, preset="release", before=(IMAGE,),
                  needs="@kube", wants="@java", long_wants="postgresql busybox-static", root=True,
                  probe="./dev kube check", uses_image=True),
     "chart": Kind("the Helm chart and the manifests", "python3 tests/chart/run.py", options="--only",
@@ -152,6 +153,6 @@ KUBE_PARTS = {"kube-lifecycle": "scaling, failures and networks",
               "kube-endurance": "many resources, and an operator at rest"}
 KINDS |= {name: replace(KINDS["kube"], about=f"the long Kubernetes scenarios of {subjects}", long="",
                         command=f"{KINDS['kube'].command} --part {name.removeprefix('kube-')}",
-                        options="--only --dir --keep", wants="@java postgresql busybox-static")
+                        options=KUBE_OPTIONS, wants="@java postgresql busybox-static")
           for name, subjects in KUBE_PARTS.items()}
 ALIASES = {"lint": ["style", "analysis"]}

@@ -24,6 +24,9 @@ PASSED_ON = {
     "--rounds": ("N", "how often to kill the node"),
     "--release": ("COMMIT|DIR", "the release to upgrade from"),
     "--dir": ("DIR", "use the Kubernetes test cluster in DIR, and leave it running"),
+    "--context": ("NAME", "run the Kubernetes scenarios on the cluster of this context, without root"),
+    "--kubeconfig": ("FILE", "the file that has the context of --context"),
+    "--load": ("COMMAND", "with --context, load image archives with this command, such as 'kind load image-archive'"),
     "--install": ("", "download Go and Node.js if they are missing; as root, a missing tool then fails the test"),
     "--keep": ("", "keep the data directories"),
 }
@@ -104,6 +107,8 @@ def step_of(name: str, is_long: bool, preset: str, given: dict[str, str]) -> Ste
         kind = replace(kind, wants=f"{kind.wants} {kind.long_wants}")
     preset = own_preset or kind.preset or preset
     options = {option: value for option, value in given.items() if option in kind.options.split()}
+    if options.keys() & {"--context", "--kubeconfig", "--load"}:  # The test cluster is not started.
+        kind = replace(kind, root=False, probe="", needs="@client openssl ca-certificates python3-yaml", wants="@java")
     folders = {"build": f"build/{preset}", "bin": f"build/{preset}/bin"}
     commands = [shlex.split(command.format(**folders)) for command in (*kind.before, kind.command)]
     commands[-1] += kind.long.split() if is_long else []

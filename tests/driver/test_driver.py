@@ -22,6 +22,7 @@ from harness.checks import check, equal
 from harness.suite import Suite
 from harness.tree import ROOT
 from kinds import KINDS, KUBE_PARTS
+from kube import test_named_cluster
 from plan import plan_of
 from report import Count, Row, count_of, failures_in, table
 from run import judged, may_start
@@ -78,6 +79,13 @@ def test_options_reach_the_suites_that_take_them(tree):
         with contextlib.redirect_stderr(io.StringIO()) as said, contextlib.suppress(SystemExit):
             plan_of([wrong])
         check(wrong.rpartition("@")[2] in said.getvalue().rpartition("error:")[2], f"{wrong} was accepted")
+
+
+def test_a_named_cluster_needs_no_root_and_no_container_runtime(tree):
+    for name in "kube", "kube-repairs":
+        (step,) = plan_of([name, "--context", "kind-kind"]).steps
+        equal((step.kind.root, step.kind.probe, "@kube" in step.kind.needs), (False, "", False), name)
+        equal(step.commands[-1][-2:], ["--context", "kind-kind"], "the options")
 
 
 def test_a_kind_runs_once_and_says_what_it_ignores(tree):
@@ -224,7 +232,7 @@ def main():
         os.environ.pop(name, None)
     with Suite("driver") as suite:
         for kind, names in {"driver": globals(), "build": vars(test_build), "container": vars(test_container),
-                            "harness": vars(test_harness)}.items():
+                            "harness": vars(test_harness), "kube": vars(test_named_cluster)}.items():
             for name, test in list(names.items()):
                 if name.startswith("test_") and callable(test):
                     suite.run_in_folder(f"{kind}: {name[5:].replace('_', ' ')}", lambda at, test=test: test(Path(at)))

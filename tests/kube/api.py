@@ -4,6 +4,7 @@ dictionaries; a path is found from apiVersion and kind. Errors raise ApiError wi
 import http.client
 import json
 import re
+import socket
 import ssl
 import threading
 import time
@@ -34,18 +35,22 @@ class Api:
             text = file.read()
         self.host, self.port = re.search(r'server: "https://([^:]+):(\d+)"', text).groups()
         self.token = re.search(r"token: (\w+)", text).group(1)
+        self.credentials = {"Authorization": "Bearer " + self.token}
         self.context = ssl.create_default_context(cafile=re.search(r"certificate-authority: ([^}]+)}", text).group(1))
         self.context.check_hostname = False  # reached by 127.0.0.1; the authority is the lab's own
         self.local = threading.local()
 
+    def connect(self, timeout):
+        return http.client.HTTPSConnection(self.host, self.port, context=self.context, timeout=timeout)
+
     def request(self, method, path, body=None, media="application/json", timeout=60):
         data = None if body is None else json.dumps(body)
-        headers = {"Authorization": "Bearer " + self.token, "Content-Type": media, "Accept": "application/json, */*"}
+        headers = {**self.credentials, "Content-Type": media, "Accept": "application/json, */*"}
         for attempt in range(3):
             connection = getattr(self.local, "connection", None)
             try:
                 if connection is None:
-                    connection = http.client.HTTPSConnection(self.host, self.port, context=self.context, timeout=timeout)
+                    connection = self.connect(timeout)
                     self.local.connection = connection
                 connection.request(method, path, data, headers)
                 answer = connection.getresponse()
@@ -87,10 +92,10 @@ class Api:
 
     def watch(self, kind, version, seconds):
         """Yields what happens after that resourceVersion, as {type, object}, for so many seconds."""
-        connection = http.client.HTTPSConnection(self.host, self.port, context=self.context, timeout=seconds + 5)
+        connection = self.connect(seconds + 5)
         try:
             connection.request("GET", f"{self.path(kind)}?watch=true&resourceVersion={version}&timeoutSeconds={seconds}",
-                               headers={"Authorization": "Bearer " + self.token})
+                               headers=self.credentials)
             answer = connection.getresponse()
             if answer.status >= 400:
                 raise ApiError(answer.status, answer.read().decode()[:2000])
@@ -122,6 +127,27 @@ class Api:
             return self.request("GET", f"/api/v1/namespaces/{namespace}/pods/{pod}/log" + ("?previous=true" if previous else ""))
         except ApiError as error:
             return str(error)
+
+
+class UnixConnection(http.client.HTTPConnection):
+    def __init__(self, path: str, timeout: float) -> None:
+        super().__init__("localhost", timeout=timeout)
+        self.path = path
+
+    def connect(self) -> None:
+        self.sock = socket.socket(socket.AF_UNIX)
+        self.sock.settimeout(self.timeout)
+        self.sock.connect(self.path)
+
+
+class ProxiedApi(Api):
+    """The API behind the Unix socket of `kubectl proxy`, which adds the credentials."""
+
+    def __init__(self, socket_path: str) -> None:
+        self.socket_path, self.credentials, self.local = socket_path, {}, threading.local()
+
+    def connect(self, timeout: float) -> UnixConnection:
+        return UnixConnection(self.socket_path, timeout)
 
 
 def condition(thing, kind):

@@ -1,4 +1,4 @@
-"""The image of the clients that run in pods: Python with librdkafka (confluent-kafka), kcat, and pod_client.py."""
+"""The image of the clients that run in pods: Python with librdkafka (confluent-kafka), kcat, a shell and pod_client.py."""
 
 import glob
 import os
@@ -7,6 +7,7 @@ import sysconfig
 
 from harness import deps
 from harness.tree import ROOT, import_script
+from kube.lab import ARCHITECTURE
 
 oci = import_script("operator/image/oci.py")
 programs = import_script("operator/image/programs.py")
@@ -14,6 +15,7 @@ programs = import_script("operator/image/programs.py")
 HERE = os.path.dirname(os.path.abspath(__file__))
 
 NAME = "localhost/moldau-test-client:1"
+TOOLS = {"sh": "/bin/dash", "cat": "/bin/cat", "ls": "/bin/ls", "mkdir": "/bin/mkdir", "kcat": "/usr/bin/kcat"}
 NOT_NEEDED = {"test", "tests", "idlelib", "lib2to3", "tkinter", "turtledemo", "ensurepip", "distutils", "__pycache__",
               "pydoc_data", "site-packages", "dist-packages"}
 
@@ -35,9 +37,10 @@ def build(out):
     extensions = glob.glob(os.path.join(standard, "lib-dynload/*.so")) + glob.glob(kafka + "/confluent_kafka/*.so")
     bundled = glob.glob(kafka + "/confluent_kafka.libs/*")
     system, client = oci.Tree(), oci.Tree()
-    programs.add_system(system, [python, "/usr/bin/kcat", *extensions])
+    programs.add_system(system, [python, *TOOLS.values(), *extensions])
     system.file("usr/bin/python3", python)
-    system.file("usr/bin/kcat", "/usr/bin/kcat")
+    for name, path in TOOLS.items():
+        system.file("usr/bin/" + name, path)
     add_folder(system, standard, "usr/lib/" + os.path.basename(standard))
     client.file("opt/client/pod_client.py", os.path.join(HERE, "pod_client.py"))
     client.file("opt/client/harness/implicit_acks.py", os.path.join(ROOT, "tests/harness/implicit_acks.py"))
@@ -47,4 +50,4 @@ def build(out):
         client.file("opt/client/confluent_kafka.libs/" + os.path.basename(path), path)
     return oci.write_archive(out, NAME, [system, client], {
         "User": "10002:10002", "WorkingDir": "/", "Entrypoint": ["python3", "/opt/client/pod_client.py"], "Cmd": ["sleep"],
-        "Env": ["PATH=/usr/bin", "PYTHONDONTWRITEBYTECODE=1", "PYTHONHOME=/usr", "PYTHONPATH=/opt/client"]})
+        "Env": ["PATH=/usr/bin", "PYTHONDONTWRITEBYTECODE=1", "PYTHONHOME=/usr", "PYTHONPATH=/opt/client"]}, ARCHITECTURE)

@@ -9,12 +9,17 @@ from typing import Any
 
 from harness.checks import check
 from harness.tree import ROOT
+from kube import client_image
 from kube.api import ApiError, condition
 from kube.steps import Resource, wait
 from kube.world import SYSTEM, World, ready
 
 SOURCE = "org.apache.kafka.connect.file.FileStreamSourceConnector"
 SINK = "org.apache.kafka.connect.file.FileStreamSinkConnector"
+SHELL = {"name": "shell", "image": client_image.NAME, "workingDir": "/tmp",
+         "command": ["python3", "-c", "import signal; signal.signal(signal.SIGTERM, lambda *_: 0); signal.pause()"],
+         "volumeMounts": [{"name": "tmp", "mountPath": "/tmp"}],
+         "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}}
 
 
 def sample(name: str) -> str:
@@ -99,10 +104,16 @@ class Workers:
         return self.wait(f"a response to {method} {path}", attempt)[0]
 
     def in_tmp(self, script: str) -> str:
-        """Runs a shell script in the directory that the only worker sees as /tmp."""
+        """Runs a shell script in the only worker's /tmp. Its image has no shell, so an ephemeral container does."""
         (pod,) = self.pods()
-        folder = f"/var/lib/kubelet/pods/{pod['metadata']['uid']}/volumes/kubernetes.io~empty-dir/tmp"
-        return self.world.lab.enter(pod["spec"]["nodeName"], "sh", "-c", f"cd {folder} && {script}")
+        name = pod["metadata"]["name"]
+        if not pod["spec"].get("ephemeralContainers"):
+            path = self.world.api.path("Pod", self.namespace, name) + "/ephemeralcontainers"
+            self.world.api.request("PATCH", path, {"spec": {"ephemeralContainers": [SHELL]}},
+                                   "application/strategic-merge-patch+json")
+            self.wait("the shell runs", lambda: any("running" in each["state"] for each in self.world.api.get(
+                "Pod", name, self.namespace)["status"].get("ephemeralContainerStatuses", [])))
+        return self.world.lab.kubectl("exec", "-n", self.namespace, name, "-c", "shell", "--", "sh", "-c", script)
 
 
 def said(status: Resource) -> tuple[str, str, str]:

@@ -8,6 +8,7 @@ usage: lab.py build | up | down [--keep] | load FILE.tar | sh NODE [COMMAND...] 
 import argparse
 import glob
 import os
+import platform
 import re
 import shutil
 import signal
@@ -20,6 +21,8 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from harness import deps
 from harness.tree import import_script
+from kube.access import Access
+from kube.api import Api
 
 oci = import_script("operator/image/oci.py")
 
@@ -27,6 +30,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 SOURCES = os.path.join(HERE, "lab")
 CACHE = os.environ.get("MOLDAU_KUBE_CACHE") or os.path.expanduser("~/.cache/kubelab")
 KUBERNETES = "1.34.4"  # as compiled; packages.txt says what is installed
+ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())  # as images name it
 PROGRAMS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl", "etcd", "coredns")
 
 
@@ -93,23 +97,25 @@ def pause_image(folder):
         tree = oci.Tree()
         tree.file("pause", program)
         oci.write_archive(os.path.join(folder, "pause.tar"), "localhost/pause:1", [tree],
-                          {"Entrypoint": ["/pause"], "User": "65535:65535"})
+                          {"Entrypoint": ["/pause"], "User": "65535:65535"}, ARCHITECTURE)
 
 
-class Lab:
+class Lab(Access):
     def __init__(self, directory="/tmp/moldau-kube", nodes=3, port=16443):
-        self.directory, self.nodes, self.port = os.path.abspath(directory), nodes, port
-        self.kubeconfig = os.path.join(self.directory, "kubeconfig")
+        super().__init__(directory)
+        self.nodes, self.port = nodes, port
         self.bin = None
         if os.path.exists(self.kubeconfig):  # it keeps the port that it was made with
             with open(self.kubeconfig) as file:
                 self.port = int(re.search(r"https://127.0.0.1:(\d+)", file.read()).group(1))
 
-    def environment(self):
+    def programs(self):
         self.bin = self.bin or build()
-        return {**os.environ, "KUBELAB_DIR": self.directory, "KUBELAB_BIN": self.bin, "KUBELAB_NODES": str(self.nodes),
-                "KUBELAB_PORT": str(self.port), "KUBECONFIG": self.kubeconfig,
-                "PATH": self.bin + os.pathsep + os.environ["PATH"]}
+        return self.bin
+
+    def environment(self):
+        return {**super().environment(), "KUBELAB_DIR": self.directory, "KUBELAB_BIN": self.programs(),
+                "KUBELAB_NODES": str(self.nodes), "KUBELAB_PORT": str(self.port)}
 
     def script(self, name, *arguments, timeout=300, **options):
         return subprocess.run([os.path.join(SOURCES, name + ".sh"), *arguments], env=self.environment(),
@@ -124,6 +130,14 @@ class Lab:
         if result.returncode:
             raise RuntimeError(f"the lab does not start:\n{result.stdout[-2000:]}{result.stderr[-4000:]}")
         return self.kubeconfig
+
+    def start(self, images):
+        """Returns the API, once the lab runs and has these images."""
+        was_up = os.path.exists(self.kubeconfig)
+        self.up(images)
+        for image in images if was_up else ():  # only a node that starts imports them by itself
+            self.load(image)
+        return Api(self.kubeconfig)
 
     def down(self, keep=False):
         self.script("down", *(["--keep"] if keep else []), check=True)
@@ -150,17 +164,6 @@ class Lab:
     def cut(self, name, on):
         """Takes a node off the network, or puts it back."""
         self.enter("cp", "ip", "link", "set", name, "down" if on else "up")
-
-    def run(self, *command, timeout=120):
-        """kubectl or helm, as built with the lab, for the lab. Returns what it printed."""
-        result = subprocess.run(command, env=self.environment(), stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                                timeout=timeout)
-        if result.returncode:
-            raise RuntimeError(f"{' '.join(command)}: {result.stderr.strip()[-2000:]}")
-        return result.stdout
-
-    def kubectl(self, *arguments, timeout=120):
-        return self.run("kubectl", *arguments, timeout=timeout)
 
 
 def main():

@@ -4,13 +4,12 @@ It has only programs that the official image has too, so a script that needs ano
 
 import os
 import shutil
-import tempfile
 from pathlib import Path
 from typing import Any
 
 from harness import deps
 from harness.tree import import_script
-from kube import client_image
+from kube import client_image, kafka_image
 
 oci = import_script("operator/image/oci.py")
 programs = import_script("operator/image/programs.py")
@@ -43,9 +42,7 @@ def load(lab: Any) -> None:
     # Like the official image, it is made for root, and does not know the user of the workers' Pods.
     tree.text("etc/passwd", "root:x:0:0:root:/root:/bin/sh\n")
     variables = ["PATH=/opt/java/bin:/usr/bin", "JAVA_HOME=/opt/java", "MAVEN_CONFIG=/root/.m2"]
-    with tempfile.TemporaryDirectory() as folder:
-        oci.write_archive(folder + "/maven.tar", NAME, [tree], {"Env": variables, "Cmd": ["mvn"]})
-        lab.load(folder + "/maven.tar")
+    kafka_image.load_tree(lab, "maven", NAME, tree, {"Env": variables, "Cmd": ["mvn"]})
 
 
 def central() -> Path:

@@ -160,8 +160,7 @@ def restored(world, namespace):
     for each in claims:
         world.api.patch("PersistentVolume", each["spec"]["volumeName"], None, {"spec": {"persistentVolumeReclaimPolicy": "Retain"}})
     world.lab.kubectl("delete", "namespace", namespace, "--wait=true", "--timeout=90s")
-    world.api.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {
-        "name": namespace, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
+    world.create_namespace(namespace)
     try:
         for each in claims:
             meta = each["metadata"]

@@ -258,9 +258,9 @@ PARTS = {
 
 
 def wanted(suite, parts):
-    """Returns the name, the full name and the function of each test of these parts that the suite wants."""
+    """Returns the name, the full name and the function of each test of these parts that the suite wants and can run."""
     tests = [(name, f"kube long: {name}: {test.__doc__.splitlines()[0]}", test) for part in parts for name, test in PARTS[part]]
-    return [(name, full, test) for name, full, test in tests if suite.wants(full)]
+    return [(name, full, test) for name, full, test in tests if suite.wants(full) and not suite.skips(name, full)]
 
 
 def run_long(suite, world, tests):

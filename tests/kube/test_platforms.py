@@ -126,7 +126,7 @@ def fifty(world, namespace):
     """An operator with permissions in many namespaces, and in no others, stays within its memory limit."""
     names = [namespace, *(f"team-{number}" for number in range(49))]
     for name in names[1:]:
-        world.api.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
+        world.create_namespace(name)
     try:
         world.install("--wait", "--set", "watchNamespaces={" + ",".join(names) + "}")
         create_cluster(world, namespace, controllers=1, brokers=1, security={})

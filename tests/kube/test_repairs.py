@@ -6,7 +6,7 @@ import json
 from harness.checks import check, equal
 from kube.api import ApiError, is_ready
 from kube.steps import PARTITIONS, cluster, cluster_condition, create_cluster, patch, uids, under_load, wait
-from kube.world import Load, ready
+from kube.world import Load, default_class, ready
 
 
 def await_reason(world, namespace, kind, reason):
@@ -31,7 +31,7 @@ def wrong_class(world, namespace):
     world.api.apply(wanted)
     said = await_reason(world, namespace, "Degraded", "PodStuck")
     check("PersistentVolumeClaim" in said, said)
-    patch(world, namespace, {"brokers": {"storage": {"class": "standard"}},
+    patch(world, namespace, {"brokers": {"storage": {"class": default_class(world.api)}},
                              "controllers": {"storage": {"class": None}}})
     await_stable(world, namespace)
     world.topic(namespace, "demo", "works", 1, 1)

@@ -15,6 +15,19 @@ from kube.test_gateway import gateway
 from kube.world import IMAGE, NEXT, Load, Watcher, ready, until
 
 DEMO = "demo"
+# A cluster may have several DNS servers with a cache each, so one right answer is not enough.
+RESOLVE = """
+import json, socket, sys, time
+def resolves(name, address):
+    try:
+        return all(address in {each[4][0] for each in socket.getaddrinfo(name, None)} for _ in range(10))
+    except OSError:
+        return False
+for name, address in json.loads(sys.argv[1]).items():
+    print(name, "must resolve to", address, flush=True)
+    while not resolves(name, address):
+        time.sleep(0.25)
+"""
 
 
 def samples(world, namespace):
@@ -166,11 +179,9 @@ def watched(world, namespace):
 def await_dns(world, namespace):
     """Waits until the DNS cache has dropped the addresses of earlier Services with the same names. Nothing answers at
     those, so a client would wait for its connection timeout."""
-    for service in world.api.list("Service", namespace):
-        name, address = f"{service['metadata']['name']}.{namespace}.svc.cluster.local.", service["spec"]["clusterIP"]
-        if address != "None":
-            until(f"{name} resolves to {address}", 60,
-                  lambda name=name, address=address: address in world.lab.enter("n1", "getent", "ahosts", name).split())
+    wanted = {f"{each['metadata']['name']}.{namespace}.svc.cluster.local.": each["spec"]["clusterIP"]
+              for each in world.api.list("Service", namespace) if each["spec"]["clusterIP"] != "None"}
+    world.run_client(namespace, "resolve", "-c", RESOLVE, json.dumps(wanted), command=["python3"])
 
 
 def deleted(world, namespace):
@@ -200,11 +211,11 @@ SHORT = (("samples", samples), ("clients", clients), ("restricted", nothing_open
 
 def run_short(suite, world):
     """One cluster for all: the first test makes it, or this does when that one is not wanted."""
-    wanted = [(f"kube: {name}: {test.__doc__.splitlines()[0]}", test) for name, test in SHORT]
-    wanted = [(full, test) for full, test in wanted if suite.wants(full)]
+    wanted = [(name, f"kube: {name}: {test.__doc__.splitlines()[0]}", test) for name, test in SHORT]
+    wanted = [(full, test) for name, full, test in wanted if suite.wants(full) and not suite.skips(name, full)]
     if not wanted:
         return
-    with world.namespace("demo") as namespace:
+    with world.namespace("short-demo") as namespace:
         if wanted[0][1] is not samples:
             samples(world, namespace)
         for full, test in wanted:

@@ -11,7 +11,7 @@ from harness.checks import check, equal
 from harness.tree import ROOT
 from kube.api import ApiError, condition
 from kube.steps import cluster, create_cluster, expect, openssl_secret, patch, try_client, uids, wait
-from kube.world import IMAGE, SYSTEM, namespace_object
+from kube.world import IMAGE, SYSTEM
 
 SMALL = {"controllers": 1, "brokers": 1}
 # These run in a client's Pod, and print what the broker answered.
@@ -98,7 +98,7 @@ def uninstalled(world, namespace):
     create_cluster(world, namespace, security={"userNamespaces": [{"name": guests}]}, **SMALL)
     world.topic(namespace, "demo", "a", replication=1)
     world.user(namespace, "admin")
-    world.api.apply(namespace_object(guests))
+    world.create_namespace(guests)
     world.user(guests, "app", clusterRef={"name": "demo", "namespace": namespace})
     old = credentials(world, guests, "app")
 

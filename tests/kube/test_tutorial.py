@@ -19,7 +19,7 @@ def run_step(world, step):
         return result.returncode == 0 and (step.output is None or shows(step.output, result.stdout))
 
     def explain():
-        return f"{step.script}{results[-1].stdout}{results[-1].stderr}{world.told('default')}"
+        return f"{step.script}{results[-1].stdout}{results[-1].stderr}{world.told(world.lab.namespace)}"
 
     if step.output is None:
         check(attempt(), f"{step.place} failed:\n{explain()}")
@@ -33,8 +33,8 @@ def tutorial(world):
     for step in steps:
         run_step(world, step)
     until("the clean-up leaves no Pod and no PVC", 120,
-          lambda: not any(world.api.list(kind, "default") for kind in ("Pod", "PersistentVolumeClaim")),
-          explain=lambda: world.told("default"))
+          lambda: not any(world.api.list(kind, world.lab.namespace) for kind in ("Pod", "PersistentVolumeClaim")),
+          explain=lambda: world.told(world.lab.namespace))
     return f"{len(steps)} steps"
 
 

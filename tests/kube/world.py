@@ -1,4 +1,4 @@
-"""What the tests of a real Kubernetes share: one lab, the operator in it, and what a test needs to look at a cluster of
+"""What the tests of a real Kubernetes share: a lab or a named cluster, the operator in it, and what a test needs to look at
 Moldau from outside and from within a pod. Each test has a namespace of its own, where nothing but `restricted` pods may
 run."""
 
@@ -19,6 +19,7 @@ from kube.api import Api, ApiError, condition, is_ready
 HERE = os.path.dirname(os.path.abspath(__file__))
 
 SYSTEM = "moldau-system"
+OWNED = "moldau.dev/test"  # The tests change and delete only namespaces with this label.
 IMAGE, NEXT = "localhost/moldau:dev", "localhost/moldau:next"
 
 
@@ -28,7 +29,12 @@ until = functools.partial(wait.until, every=0.25, retry_on=(ApiError, OSError, R
 
 def namespace_object(name):
     return {"apiVersion": "v1", "kind": "Namespace",
-            "metadata": {"name": name, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}}
+            "metadata": {"name": name, "labels": {"pod-security.kubernetes.io/enforce": "restricted", OWNED: "true"}}}
+
+
+def default_class(api):
+    return next((each["metadata"]["name"] for each in api.list("StorageClass")
+                 if each["metadata"].get("annotations", {}).get("storageclass.kubernetes.io/is-default-class") == "true"), None)
 
 
 class World:
@@ -38,11 +44,7 @@ class World:
         self.users = {}  # by namespace: whom its clients are by default
 
     def start(self, images):
-        was_up = os.path.exists(self.lab.kubeconfig)
-        self.lab.up(images)
-        for image in images if was_up else ():  # only a node that starts imports them by itself
-            self.lab.load(image)
-        self.api = Api(self.lab.kubeconfig)
+        self.api = self.lab.start(images)
 
     def install(self, *more):
         """The operator, by the chart with its defaults, in a namespace that takes only `restricted` pods. A lab that was
@@ -60,7 +62,7 @@ class World:
 
     def unguard_crds(self):
         """Lets the CRDs lose fields, until the next install()."""
-        self.lab.kubectl("delete", "validatingadmissionpolicybinding,mutatingadmissionpolicybinding", "moldau-crds." + SYSTEM)
+        self.lab.kubectl("delete", ",".join(self.lab.admission_kinds("ybinding")), "moldau-crds." + SYSTEM)
         until("the CRDs are unguarded", 30, self.crd_guard_is_off)
 
     def operator_leads(self):
@@ -69,10 +71,15 @@ class World:
         holder = (self.api.get("Lease", "moldau-operator", SYSTEM) or {}).get("spec", {}).get("holderIdentity")
         return any(ready(pod) and pod["metadata"]["name"] == holder for pod in self.api.list("Pod", SYSTEM))
 
+    def create_namespace(self, name):
+        found = self.api.get("Namespace", name)
+        check(not found or OWNED in found["metadata"]["labels"], f"The namespace {name} exists, and is not the tests' own.")
+        self.api.apply(namespace_object(name))
+
     @contextlib.contextmanager
     def namespace(self, name):
         """A namespace that refuses every pod that is not `restricted`; deleted at the end."""
-        self.api.apply(namespace_object(name))
+        self.create_namespace(name)
         try:
             yield name
         finally:
