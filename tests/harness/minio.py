@@ -35,8 +35,9 @@ def minio_program() -> str:
             try:
                 deps.conda_programs(folder, ["minio"], f"minio-server={VERSION}")
             except (RuntimeError, deps.Missing) as error:
+                cause = str(error).strip().splitlines()[-1].strip()
                 raise deps.Missing("MinIO cannot be installed from conda-forge, so install it yourself and set "
-                                   f"MOLDAU_MINIO to the program. The cause: {str(error).strip()[-300:]}") from error
+                                   f"MOLDAU_MINIO to the program. The cause: {cause}") from error
     return f"{folder}/minio"
 
 
