@@ -105,14 +105,16 @@ class Workers:
 
     def in_tmp(self, script: str) -> str:
         """Runs a shell script in the only worker's /tmp. Its image has no shell, so an ephemeral container does."""
-        (pod,) = self.pods()
-        name = pod["metadata"]["name"]
-        if not pod["spec"].get("ephemeralContainers"):
-            path = self.world.api.path("Pod", self.namespace, name) + "/ephemeralcontainers"
-            self.world.api.request("PATCH", path, {"spec": {"ephemeralContainers": [SHELL]}},
-                                   "application/strategic-merge-patch+json")
-            self.wait("the shell runs", lambda: any("running" in each["state"] for each in self.world.api.get(
-                "Pod", name, self.namespace)["status"].get("ephemeralContainerStatuses", [])))
+        def with_shell() -> str | None:
+            (pod,) = self.pods()
+            name: str = pod["metadata"]["name"]
+            if not pod["spec"].get("ephemeralContainers"):
+                path = self.world.api.path("Pod", self.namespace, name) + "/ephemeralcontainers"
+                self.world.api.request("PATCH", path, {"spec": {"ephemeralContainers": [SHELL]}},
+                                       "application/strategic-merge-patch+json")
+            statuses = pod["status"].get("ephemeralContainerStatuses", [])
+            return name if any("running" in each["state"] for each in statuses) else None
+        name = self.wait("the shell runs", with_shell)
         return self.world.lab.kubectl("exec", "-n", self.namespace, name, "-c", "shell", "--", "sh", "-c", script)
 
 
