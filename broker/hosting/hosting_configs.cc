@@ -7,6 +7,7 @@
 #include "broker/partition/log_config.h"
 #include "broker/partition/replication_throttle.h"
 #include "common/config/broker_config_warnings.h"
+#include "common/config/memory_defaults.h"
 #include "common/config/unthrottled.h"
 
 namespace broker {
@@ -44,6 +45,10 @@ Cleaner::Options Hosting::cleaner_options() const {
                                     .cluster = &image_->cluster_configs(),
                                     .given = &node_.config.given};
   Cleaner::Options options = broker::cleaner_options(config::CleanerConfig::resolve(layers));
+  // Rewriting a batch takes twice its size, so a batch may have a quarter of the memory.
+  options.batch_bytes_max =
+      std::min(options.batch_bytes_max,
+               config::scaled_to_memory(node_.config.given, config::kAmpleMemoryBytes / 4));
   // What is for the whole broker is shared out.
   options.dedupe_bytes /= directories_.all().size();
   options.io_bytes_per_second /= static_cast<double>(directories_.all().size());

@@ -15,7 +15,8 @@ namespace {
 
 using Answer = io::IoResult<std::optional<TimestampedOffset>>;
 
-// Searches run on many threads, but only one at a time decompresses a batch beyond this size.
+// Searches run on many threads, but only one at a time holds a batch beyond this size, whether it
+// is stored so or decompressed.
 constexpr std::size_t kConcurrentBatchBytesMax = 2 << 20;
 
 // The first record of one batch at or above both bounds. `section` has its uncompressed records.
@@ -36,18 +37,33 @@ Answer search_records(const record::BatchView& batch, base::BytesView section,
   return std::nullopt;
 }
 
-Answer search_batch(const record::BatchView& batch, base::WallMs timestamp, base::Offset start) {
+// Returns nothing if the batch, as it is stored or decompressed, is larger than `bytes_max`.
+std::optional<Answer> search_up_to(std::size_t bytes_max, BatchScanner& scanner,
+                                   const BatchScanner::Item& item, base::WallMs timestamp,
+                                   base::Offset start) {
+  if (item.size > bytes_max) return std::nullopt;
+  io::IoResult<base::Bytes> stored;
+  if (!item.is_whole) stored = scanner.read_whole(item, bytes_max);
+  if (!stored) return std::unexpected(stored.error());
+  const record::BatchView batch = item.is_whole ? item.view : *record::BatchView::parse(*stored);
   const auto codec = batch.codec();
   if (!codec) return io::io_failure(EBADMSG, "a batch has an unknown compression codec");
   if (*codec == record::Codec::kNone)
     return search_records(batch, batch.records(), timestamp, start);
-  if (const auto small = record::decompress(*codec, batch.records(), kConcurrentBatchBytesMax))
-    return search_records(batch, *small, timestamp, start);
+  const auto section = record::decompress(*codec, batch.records(), bytes_max);
+  if (section) return search_records(batch, *section, timestamp, start);
+  if (bytes_max < OffsetLookup::kBatchBytesMax) return std::nullopt;
+  return io::io_failure(EBADMSG, std::string(record::to_string(section.error())));
+}
+
+Answer search_batch(BatchScanner& scanner, const BatchScanner::Item& item, base::WallMs timestamp,
+                    base::Offset start) {
+  if (auto found = search_up_to(kConcurrentBatchBytesMax, scanner, item, timestamp, start))
+    return *found;
   static base::Mutex one_at_a_time;
   const base::Lock lock(one_at_a_time);
-  const auto large = record::decompress(*codec, batch.records(), OffsetLookup::kBatchBytesMax);
-  if (!large) return io::io_failure(EBADMSG, std::string(record::to_string(large.error())));
-  return search_records(batch, *large, timestamp, start);
+  return search_up_to(OffsetLookup::kBatchBytesMax, scanner, item, timestamp, start)
+      .value_or(io::io_failure(EMSGSIZE, "a batch is too large to be read"));
 }
 
 }  // namespace
@@ -112,14 +128,7 @@ Answer OffsetLookup::search_slice(const io::FileSlice& slice, base::WallMs times
     if (!*item || (*item)->view.base_offset() >= end) break;
     const record::BatchView& header = (*item)->view;
     if (header.max_timestamp() < timestamp || header.last_offset() < start) continue;
-    Answer found;
-    if ((*item)->is_whole) {
-      found = search_batch(header, timestamp, start);
-    } else {
-      auto bytes = scanner.read_whole(**item, kBatchBytesMax);
-      if (!bytes) return std::unexpected(bytes.error());
-      found = search_batch(*record::BatchView::parse(*bytes), timestamp, start);
-    }
+    Answer found = search_batch(scanner, **item, timestamp, start);
     if (!found) {
       return io::io_failure(found.error().code,
                             "at " + std::to_string((*item)->position) + ": " + found.error().what);

@@ -13,8 +13,8 @@ from harness import deps, sanitizer, wire
 from harness.cgroup import Cgroup
 from harness.checks import check, equal
 from harness.cluster import Broker, Cluster, Commands
-from harness.node import Moldau
-from harness.process import kill_all, spawn
+from harness.node import Moldau, MoldauNode
+from harness.process import kill_all, run, spawn
 from harness.suite import Suite
 from harness.wait import until
 
@@ -64,7 +64,7 @@ def text_of(path: str) -> str:
     return ""
 
 
-def search_by_time(broker: Broker, partition: int) -> None:
+def search_by_time(broker: MoldauNode, partition: int) -> None:
     """The broker has to decompress the partition's first batch."""
     query = wire.string("packed") + wire.array([struct.pack(">iq", partition, 1)])
     with wire.Connection(broker, timeout=120) as connection:
@@ -114,8 +114,32 @@ def survive_overload(folder: str, binaries: str) -> str:
         return f"{summary}; the broker's peak was {peak >> 20} MiB"
 
 
+def survive_large_batches(folder: str, binaries: str) -> None:
+    """Each batch fits into memory, but not the copies of several searches, or three copies in the cleaner."""
+    with container(64 * MEMORY if sanitizer.NAME else MEMORY, 2) as group:
+        node = Moldau(folder, f"{binaries}/moldau", {"log.cleaner.backoff.ms": 100, "moldau.memory.bytes": MEMORY,
+                                                     "message.max.bytes": 100 << 20})
+        node.before_exec = group.enter
+        node.start()
+        commands = Commands(binaries, node.bootstrap)
+        commands.run("topic", "create", "packed", "-p", "10")
+        commands.run("topic", "create", "fits", "waits", "-c", "cleanup.policy=compact", "-c", "segment.ms=1")
+        writes = [*(("packed", each, 30) for each in range(10)), *[("fits", 0, 60)] * 3, *[("waits", 0, 90)] * 2]
+        for topic, partition, mebibytes in writes:
+            with open(f"{folder}/value", "wb") as file:
+                file.truncate(mebibytes << 20)
+            run(["kcat", "-b", node.bootstrap, "-P", "-t", topic, "-p", partition, "-k", "key", "-X",
+                 f"message.max.bytes={100 << 20}", f"{folder}/value"])
+        with ThreadPoolExecutor(10) as pool:
+            list(pool.map(lambda partition: search_by_time(node, partition), range(10)))
+        until("one log is compacted, and the other says why not", 60, lambda: not node.alive() or (
+            node.metric("moldau_compaction_rounds_total") > 0 and "can compact with its memory" in node.log()))
+        equal(group.oom_kills(), 0, "processes that were killed for lack of memory")
+
+
 def run_container(suite: Suite, binaries: str) -> None:
     for name, test in (("the number of reactors follows the CPU affinity", follow_affinity),
                        ("the processes of moldau dev share the limits of their cgroup", share_a_cgroup),
+                       ("large batches are searched and compacted within 256 MiB", survive_large_batches),
                        ("an overloaded broker with 256 MiB and half a core slows its clients down", survive_overload)):
         suite.run_in_folder(f"container: {name}", functools.partial(test, binaries=binaries))

@@ -193,6 +193,7 @@ std::shared_ptr<Cleaner::Round> Cleaner::make_round(Candidate candidate) {
                                  .keys_max = static_cast<std::uint64_t>(dirty.end - dirty.start),
                                  .secret_low = random_.next(),
                                  .secret_high = random_.next()},
+                        .batch_bytes_max = options_.batch_bytes_max,
                         .secure = [this, log](base::Offset end) { return secure(*log, end); }});
   round->candidate = std::move(candidate);
   round->pause.on_fire([this, weak = std::weak_ptr(round)] {

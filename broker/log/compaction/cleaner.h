@@ -43,6 +43,8 @@ class Cleaner {
     base::Duration retry_max = std::chrono::minutes(10);
     std::uint64_t step_bytes = 4 << 20;
     bool waits_for_offline = true;
+    // A log with a larger batch, as it is stored or uncompressed, is not compacted.
+    std::size_t batch_bytes_max = Cleaning::Options{}.batch_bytes_max;
   };
   // What there is to compact now. Worker thread.
   using List = std::function<std::vector<std::shared_ptr<CleanableLog>>()>;

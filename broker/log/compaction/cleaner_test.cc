@@ -102,6 +102,38 @@ TEST_F(CleanerTest, KeepsTheFirstHeaderOfEachEpoch) {
   EXPECT_GT(next_batch(first + 1), first + 1);
 }
 
+// Goal: a batch that does not fit into memory leaves its log whole and is named, and is compacted
+// in its place once it fits. Method: a record of 2 MiB between small ones, with two limits.
+TEST_F(CleanerTest, WaitsForMemoryForALargeBatch) {
+  const auto held = make_log("t", 10);
+  const base::Offset large = held->log->end_offset();
+  record::BatchBuilder builder;
+  builder.add(1000, base::as_bytes("large"), base::as_bytes(std::string(2 << 20, 'x')));
+  base::Bytes bytes = builder.build();
+  const base::MutableBytes batch = bytes;
+  const LogConfig small_segments = held->log->config();
+  LogConfig large_segments = small_segments;
+  large_segments.segment_bytes = 4 << 20;
+  held->log->set_config(large_segments);
+  ASSERT_TRUE(held->log->append({&batch, 1}, base::LeaderEpoch(0), 1000));
+  held->log->set_config(small_segments);
+  add(*held, 40);
+  const std::uint64_t before = held->log->size_bytes();
+  start({.batch_bytes_max = 1 << 20});
+  executor.advance(std::chrono::seconds(16));
+  ASSERT_EQ(cleaner->stats().uncleanable.size(), 1U);
+  EXPECT_TRUE(cleaner->stats().uncleanable[0].why.contains("moldau.memory.bytes"));
+  EXPECT_EQ(held->log->size_bytes(), before);
+  cleaner->set_options({});
+  executor.advance(std::chrono::seconds(60));
+  EXPECT_TRUE(cleaner->stats().uncleanable.empty());
+  EXPECT_LT(held->log->size_bytes(), before);
+  const auto read =
+      held->log->read({.from = large, .upper_bound = held->log->end_offset(), .may_block = true});
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->base_offset, large);
+}
+
 // Goal: a log that cannot be compacted is named, tried again ever more rarely, and holds up no
 // other; once it can be, it is forgotten. Method: damage a byte of one of two logs; then take it
 // away.

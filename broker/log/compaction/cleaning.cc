@@ -99,6 +99,14 @@ io::IoResult<std::optional<record::BatchView>> Cleaning::next_batch() {
   }
   step_bytes_ += (*item)->size;
   std::optional<record::BatchView> batch = (*item)->view;
+  if ((*item)->size > options_.batch_bytes_max) {
+    return io::io_failure(
+        EMSGSIZE, segment.path(".log") + ": the batch at offset " +
+                      std::to_string(batch->base_offset().value()) + " is larger than the " +
+                      std::to_string(options_.batch_bytes_max) +
+                      " bytes that this broker can compact with its memory (moldau.memory.bytes)");
+  }
+  large_ = base::Bytes();  // Two large batches must not be in memory at once.
   if (!(*item)->is_whole) {
     auto whole = scanner_->read_whole(**item, options_.batch_bytes_max);
     if (!whole) return std::unexpected(whole.error());
@@ -234,18 +242,27 @@ io::IoResult<void> Cleaning::write(base::BytesView batch) {
     return io::io_failure(EFBIG, fresh.path(".log") + ": the compacted segment is too large");
   }
   fresh.add_batch(*view, batch.size(), options_.index_interval_bytes);
+  if (batch.size() >= kWriteBytes) {  // A copy in the buffer would double its memory.
+    if (auto wrote = write_out(); !wrote) return wrote;
+    return append(batch);
+  }
   output_->buffer.insert(output_->buffer.end(), batch.begin(), batch.end());
   return output_->buffer.size() >= kWriteBytes ? write_out() : io::IoResult<void>();
 }
 
 io::IoResult<void> Cleaning::write_out() {
-  if (output_->buffer.empty()) return {};
-  auto wrote = output_->file->write_at(base::BytesView(output_->buffer), output_->written);
-  if (!wrote) return wrote;
-  output_->file->start_write_back(output_->written, output_->buffer.size());
-  step_bytes_ += output_->buffer.size();
-  output_->written += output_->buffer.size();
+  auto wrote = append(output_->buffer);
   output_->buffer.clear();
+  return wrote;
+}
+
+io::IoResult<void> Cleaning::append(base::BytesView bytes) {
+  if (bytes.empty()) return {};
+  auto wrote = output_->file->write_at(bytes, output_->written);
+  if (!wrote) return wrote;
+  output_->file->start_write_back(output_->written, bytes.size());
+  step_bytes_ += bytes.size();
+  output_->written += bytes.size();
   return {};
 }
 

@@ -93,6 +93,7 @@ class Cleaning {
   io::IoResult<void> end_group();
   io::IoResult<void> write(base::BytesView batch);
   io::IoResult<void> write_out();
+  io::IoResult<void> append(base::BytesView bytes);
   io::IoResult<std::vector<AbortedTxn>> aborted_in(std::size_t index);
   void begin_copying();
 

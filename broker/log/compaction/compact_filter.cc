@@ -66,6 +66,7 @@ std::expected<void, std::string> open_batch(const BatchView& batch, std::size_t 
   };
   if (!codec) return fail("unknown codec");
   open.section = batch.records();
+  open.buffer = base::Bytes();  // The previous batch must be freed before the next is decompressed.
   if (*codec == record::Codec::kNone || batch.count() == 0) return {};
   auto output = record::decompress(*codec, batch.records(), limit);
   if (!output) return fail(record::to_string(output.error()));
@@ -363,6 +364,7 @@ void CompactFilter::write_kept(const BatchView& batch, std::optional<base::WallM
   begin(out_, batch);
   base::Bytes& section = compressed ? section_ : out_;
   if (compressed) section_.clear();
+  if (!compressed) out_.reserve(batch.total_size());  // Growing would hold it one and a half times.
   base::WallMs largest = record::kNoTimestamp;
   for (const record::RecordView& record : records_) {
     const base::WallMs timestamp = batch.base_timestamp() + record.timestamp_delta;
