@@ -9,7 +9,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 100
+    timeout-minutes: 150
     container:
       image: buildpack-deps:bookworm-scm  # This is Debian 12 with Git.
       # The tests create namespaces and cgroups, and the test cluster's overlay mounts need /tmp to be a volume.
@@ -19,6 +19,11 @@ jobs:
         with:
           fetch-depth: 0  # The tests build earlier releases.
           persist-credentials: false
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/moldau-tests/releases
+          key: bookworm-releases-${{ hashFiles('tests/harness/releases.py') }}
+      - run: ./dev earlier
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -8,7 +8,7 @@ permissions:
 jobs:
   long:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 200
     strategy:
       fail-fast: false
       matrix:
@@ -24,6 +24,11 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/moldau-tests/releases
+          key: bookworm-releases-${{ hashFiles('tests/harness/releases.py') }}
+      - run: ./dev earlier
       - run: ./dev test --long "$PART"
         env:
           PART: ${{ matrix.part }}

@@ -42,7 +42,7 @@ def build(commit: str, folder: str) -> None:
     os.rename(os.path.join(source, "build/release/bin"), folder)
 
 
-def programs_of(commit: str) -> str:
+def programs_of(commit: str, may_build_in_ci: bool = False) -> str:
     """Returns the folder with a release's programs, which it unpacks or builds first if needed.
 
     CI has no time for a build, so there it raises deps.Missing instead."""
@@ -56,8 +56,8 @@ def programs_of(commit: str) -> str:
             return folder
         if os.path.exists(archive):
             unpack(archive, folder)
-        elif os.environ.get("CI"):
-            raise deps.Missing(f"the programs of {commit} are not here, and take too long to build")
+        elif os.environ.get("CI") and not may_build_in_ci:
+            raise deps.Missing(f"the programs of {commit} are not here; `./dev earlier` builds them")
         else:
             build(commit, folder)
     return folder
@@ -75,3 +75,8 @@ def at_hand(suite: Suite, name: str, commits: Iterable[str], may_build: bool) ->
             yield title, Path(programs_of(commit))
         else:
             suite.report(title, "skip", f"the programs of {commit} are not here; --long builds them", 0)
+
+
+if __name__ == "__main__":
+    for each in RELEASED:
+        print(f"The programs of {each} are in {programs_of(each, may_build_in_ci=True)}.", flush=True)

@@ -29,7 +29,7 @@ def only_call_our_scripts(_):
     """What they do can then be tested without GitHub."""
     jobs = {name: job for file in FILES for name, job in parsed(file)["jobs"].items()}
     commands = [step["run"] for job in jobs.values() for step in job.get("steps", []) if "run" in step]
-    equal(len(commands), 3, "the number of commands")
+    equal(len(commands), 5, "the number of commands")
     for command in commands:
         check(command.split()[0] in ("./dev", ".ci/run") and not set(command) & set("\n;|&`({"), command)
     equal(jobs["long"]["strategy"]["matrix"]["part"], list(import_script("tests/driver/budgets.py").PARTS), "the parts")
