@@ -18,6 +18,11 @@ if [ "$command" = up ]; then
   done
   [ -z "$MOLDAU_DATA" ] || die "MOLDAU_DATA does not work in the container of './dev up', whose data is in the volume moldau-data."
 fi
+for word in "$@"; do
+  case $word in --context* | --kubeconfig* | --load*)
+    die "${word%%=*} does not work in a container, which has neither your kubeconfig nor your tools, so it needs Debian or Ubuntu." ;;
+  esac
+done
 
 engine=
 problem="This system has no apt, so Moldau needs Docker or Podman to build and run here."
@@ -45,7 +50,7 @@ case $command in
       --env MOLDAU_HTTP_LISTEN=0.0.0.0:9644 localhost/moldau:dev moldau dev --gateway-set http.listen=0.0.0.0:8081 "$@"
     ;;
   image)
-    case $#:$1 in 0: | 2:--tag) ;; *) die "usage in a container: ./dev image [--tag TAG]" ;; esac
+    case $#:$1 in 0: | 2:--tag) ;; 1:--tag=*) set -- --tag "${1#*=}" ;; *) die "usage in a container: ./dev image [--tag TAG]" ;; esac
     build --tag "localhost/moldau:${2:-dev}"
     mkdir -p build/image
     rm -f build/image/moldau.tar
