@@ -57,8 +57,9 @@ def with_network(root: Path, script: str, mounts: dict[str, str] | None = None, 
     enter = "".join(f"mkdir -p {root}/{place}; mount --bind {shlex.quote(folder)} {root}/{place};"
                     for folder, place in (mounts or {}).items())
     enter += f'mount -t proc proc {root}/proc; exec chroot {root} sh -ec "$0"'
-    deps.download("env", "-u", "TMPDIR", "DEBIAN_FRONTEND=noninteractive", "unshare", "--mount", "sh", "-ec", enter,
-                  script, timeout=timeout)
+    # These variables name paths outside the root.
+    deps.download("env", "-u", "TMPDIR", "-u", "CCACHE_PREFIX", "DEBIAN_FRONTEND=noninteractive", "unshare", "--mount",
+                  "sh", "-ec", enter, script, timeout=timeout)
 
 
 def entering(root: Path, user: str) -> tuple[str, str]:
