@@ -9,6 +9,7 @@ import re
 import shutil
 import socket
 import ssl
+import subprocess
 import sys
 import threading
 import urllib.parse
@@ -40,7 +41,7 @@ class GitHub(http.server.BaseHTTPRequestHandler):
         elif url.path == "/upload":
             state["files"][urllib.parse.parse_qs(url.query)["name"][0]] = body
         elif url.path.endswith("/graphql"):
-            reply = {"data": {"repository": {"release": None}}}
+            reply = {"data": {"repository": {}}}
         elif self.command in ("POST", "PATCH"):
             home = f"https://{self.headers['Host']}"
             state["release"] |= json.loads(body) | {"url": f"{home}/release", "upload_url": f"{home}/upload"}
@@ -74,11 +75,11 @@ class World:
         self.registry = f"127.0.0.1:{port}/owner"
         (folder / "htpasswd").write_text(HTPASSWD)
         (folder / "registry.yaml").write_text(json.dumps({
-            "version": "0.1", "log": {"level": "fatal", "accesslog": {"disabled": True}},
+            "version": "0.1", "log": {"level": "error", "accesslog": {"disabled": True}},
             "storage": {"filesystem": {"rootdirectory": f"{folder}/registry"}},
             "auth": {"htpasswd": {"realm": "test", "path": f"{folder}/htpasswd"}},
             "http": {"addr": f"127.0.0.1:{port}", "tls": {"certificate": str(certificate), "key": str(key)}}}))
-        process.spawn(["docker-registry", "serve", folder / "registry.yaml"])
+        process.spawn(["docker-registry", "serve", folder / "registry.yaml"], stderr=subprocess.DEVNULL)
         until("the registry", 30, lambda: not socket.create_connection(("127.0.0.1", port)).close(),
               retry_on=(OSError,))
         self.helm = shutil.which("helm") or import_script("tests/kube/lab.py").build() + "/helm"
