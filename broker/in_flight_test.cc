@@ -14,6 +14,7 @@
 #include "common/wire/msg/fetch_response.h"
 #include "common/wire/msg/heartbeat_request.h"
 #include "common/wire/msg/metadata_request.h"
+#include "common/wire/msg/produce_request.h"
 
 namespace broker::test {
 namespace {
@@ -22,6 +23,8 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr std::size_t kLimit = 2 << 20;
+// A request asks for its turn once this much has arrived.
+constexpr std::ptrdiff_t kBeginning = limits::kInFlightStepBytes / 2;
 
 wire::FetchRequest fetch_of(const std::string& topic, std::int32_t partitions) {
   wire::FetchRequest request{.max_bytes = 1 << 20};
@@ -47,6 +50,25 @@ class InFlightLimit : public NodeTest {
     client->reads = reads;
     client->write(sim::framed(request, 9, 1));
     return client;
+  }
+
+  // The broker never delays a Produce that it has received, and answers it without the topic too.
+  static base::Bytes produce_of(std::size_t bytes) {
+    const base::Bytes records(bytes);
+    wire::ProduceRequest request{.acks = 1, .timeout_ms = 30'000};
+    request.topic_data.push_back(
+        {.name = "t", .partition_data = {{.records = wire::Records::of(records)}}});
+    return sim::framed(request, 8, 1);
+  }
+
+  // A new client sends a long request in two pieces, so that it needs a turn.
+  bool is_fast_sender_answered(milliseconds within) {
+    const base::Bytes frame = produce_of(200'000);
+    const Client client = connect();
+    client->write({frame.begin(), frame.begin() + kBeginning});
+    world.run_for(milliseconds(1));
+    client->write({frame.begin() + kBeginning, frame.end()});
+    return is_answered(client, within);
   }
 
   template <class Request>
@@ -151,13 +173,15 @@ TEST_F(InFlightLimit, EndsTheWaitOfAFetchAfterAMinute) {
   EXPECT_TRUE(is_answered(client, seconds(3)));
 }
 
-// Goal: frames that never end are counted too. Method: ten clients begin one of 1 MB each.
+// Goal: frames that never end are counted too. Method: ten clients slowly begin one of 1 MB.
 TEST_F(InFlightLimit, CountsIncompleteRequests) {
   std::vector<Client> clients;
   for (int i = 0; i < 10; ++i) {
     base::Bytes start(100);
     base::store_be<std::int32_t>(start.data(), 1'000'000);
     clients.emplace_back(connect())->write(start);
+    world.run_for(milliseconds(60));
+    clients.back()->write(base::Bytes(kBeginning));
     world.run_for(milliseconds(1));
   }
   EXPECT_LE(held(), kLimit);
@@ -174,16 +198,64 @@ TEST_F(InFlightLimit, ReceivesLongRequestsInTurn) {
   const base::Bytes frame = sim::framed(request, 9, 1);
   std::vector<Client> clients;
   for (int i = 0; i < 10; ++i) {
-    clients.emplace_back(connect())->write({frame.begin(), frame.begin() + 100});
+    clients.emplace_back(connect())->write({frame.begin(), frame.begin() + kBeginning});
     world.run_for(milliseconds(1));
   }
   EXPECT_TRUE(is_answered_at_once(wire::HeartbeatRequest{.group_id = "g"}, 4));
   for (const Client& client : clients) {
     EXPECT_LE(held(), kLimit);
-    client->write({frame.begin() + 100, frame.end()});
+    client->write({frame.begin() + kBeginning, frame.end()});
     EXPECT_TRUE(is_answered(client, milliseconds(100)));
     EXPECT_FALSE(client->is_closed);
   }
+}
+
+// Goal: fast senders do not wait behind slow ones, which complete their requests too. Method:
+// twelve send 200 KB at 100 KB/s, which is more than there is room for, and a fast one follows each
+// piece.
+TEST_F(InFlightLimit, ServesFastSendersBesideSlowOnes) {
+  constexpr std::ptrdiff_t kPiece = 20'000;
+  const base::Bytes frame = produce_of(200'000);
+  std::vector<Client> slow(12);
+  for (Client& client : slow) client = connect();
+  for (auto from = frame.begin(); from != frame.end();) {
+    const auto to = from + std::min(kPiece, frame.end() - from);
+    for (const Client& client : slow) client->write({from, to});
+    from = to;
+    world.run_for(milliseconds(200));
+    EXPECT_TRUE(is_fast_sender_answered(milliseconds(5)));
+    EXPECT_LE(held(), kLimit);
+  }
+  for (const Client& client : slow) {
+    EXPECT_TRUE(is_answered(client));
+    EXPECT_FALSE(client->is_closed);
+  }
+}
+
+// Goal: slow senders that begin with a burst are not let in together and then closed. Method: five
+// begin 600 KB each with a piece of 64 KB every 200 ms, and a fast one follows each piece.
+TEST_F(InFlightLimit, FindsSlowSendersThatBeginWithABurst) {
+  constexpr std::ptrdiff_t kPiece = 64'000;
+  const base::Bytes frame = produce_of(600'000);
+  std::vector<Client> slow(5);
+  for (Client& client : slow) client = connect();
+  for (auto from = frame.begin(); from != frame.begin() + 4 * kPiece; from += kPiece) {
+    for (const Client& client : slow) client->write({from, from + kPiece});
+    world.run_for(milliseconds(200));
+    EXPECT_TRUE(is_fast_sender_answered(milliseconds(100)));
+    EXPECT_EQ(std::ranges::count(slow, true, &DirectConnection::is_closed), 0);
+  }
+}
+
+// Goal: stalled senders hold up a fast one briefly at most. Method: forty stall at the beginning of
+// their requests, and then ten that seemed fast stall in the middle.
+TEST_F(InFlightLimit, ServesFastSendersBesideStalledOnes) {
+  const base::Bytes frame = produce_of(200'000);
+  for (int i = 0; i < 40; ++i) connect()->write({frame.begin(), frame.begin() + 20'000});
+  EXPECT_TRUE(is_fast_sender_answered(milliseconds(5)));
+  EXPECT_EQ(held(), 0u);
+  for (int i = 0; i < 10; ++i) connect()->write({frame.begin(), frame.begin() + kBeginning});
+  EXPECT_TRUE(is_fast_sender_answered(milliseconds(400)));
 }
 
 // Goal: a fetch that waits is counted, and ends with its connection however long it wanted to wait.

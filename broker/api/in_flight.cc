@@ -12,6 +12,8 @@ namespace {
 
 // A connection does not report that its queue has emptied, nor another reactor that it needs room.
 constexpr std::chrono::milliseconds kRecountEvery{50};
+// A fast sender needs no longer than this for the beginning of a request, or for the rest of it.
+constexpr std::chrono::milliseconds kFastTurnMax{50};
 
 }  // namespace
 
@@ -25,7 +27,9 @@ InFlight::InFlight(InFlightTotal& total, io::Executor& executor)
     : total_(total),
       executor_(executor),
       timer_([this] { on_timer(); }),
-      turn_timer_([this] { give_turns(); }) {}
+      fast_line_{.turn_max = kFastTurnMax},
+      slow_line_{.turn_max = limits::kTurnMax},
+      turn_timer_([this] { on_turn_timer(); }) {}
 
 void InFlight::change(Account& account, std::size_t bytes) {
   const bool grows = bytes > account.bytes_;
@@ -109,47 +113,85 @@ void InFlight::on_timer() {
 bool InFlight::take_turn(Account& account, std::size_t bytes) {
   if (bytes <= account.turn_bytes_ || account.awaits_turn()) return !account.awaits_turn();
   // A request that has begun goes first, because only its end frees the memory that it holds.
-  const bool has_begun = std::exchange(account.turn_bytes_, bytes) > 0;
-  if (receiving_ == &account || ((has_begun || line_.empty()) && may_receive(account))) {
+  bool has_begun = std::exchange(account.turn_bytes_, bytes) > 0;
+  if (!has_begun) account.line_ = is_slow(account) ? &slow_line_ : &fast_line_;
+  if (account.trial_ == Trial::kRunning && executor_.now() - account.turn_since_ > kFastTurnMax) {
+    if (fast_line_.receiving == &account) fast_line_.receiving = nullptr;
+    account.line_ = &slow_line_;
+    has_begun = false;  // It holds little so far.
+  }
+  std::list<Account*>& waiting = account.line_->waiting;
+  if (account.line_->receiving == &account ||
+      ((has_begun || waiting.empty()) && may_receive(account))) {
     begin_turn(account);
     return true;
   }
   account.waits_since_ = executor_.now();
-  account.place_in_line_ = line_.insert(has_begun ? line_.begin() : line_.end(), &account);
+  account.place_in_line_ = waiting.insert(has_begun ? waiting.begin() : waiting.end(), &account);
   if (!turn_timer_.is_set()) executor_.timers().set(turn_timer_, executor_.now() + kRecountEvery);
   return false;
 }
 
 void InFlight::end_turn(Account& account) {
+  Line& line = *account.line_;
   account.turn_bytes_ = 0;
-  if (account.awaits_turn()) line_.erase(*std::exchange(account.place_in_line_, std::nullopt));
-  if (receiving_ == &account) receiving_ = nullptr;
-  if (!line_.empty()) executor_.timers().set(turn_timer_, executor_.now());
+  account.trial_ = Trial::kOver;
+  account.last_turn_took_ = executor_.now() - account.turn_since_;
+  if (account.awaits_turn())
+    line.waiting.erase(*std::exchange(account.place_in_line_, std::nullopt));
+  if (line.receiving == &account) line.receiving = nullptr;
+  if (has_waiting()) executor_.timers().set(turn_timer_, executor_.now());
 }
 
-// Each reactor receives one request even without room, so the line moves whoever holds the memory.
-bool InFlight::may_receive(const Account& account) const {
+// The previous turn says more than the beginning of a request does, because that may have waited in
+// the socket, or for a busy reactor.
+bool InFlight::is_slow(const Account& account) const {
+  if (const std::optional<base::Duration> took = account.last_turn_took_) {
+    if (*took <= kFastTurnMax) return false;
+    if (*took >= limits::kTurnMax) return true;
+  }
+  return account.request_since_ && executor_.now() - *account.request_since_ > kFastTurnMax;
+}
+
+bool InFlight::has_room(const Account& account) const {
   const std::size_t others = total_.bytes.load(std::memory_order_relaxed) - account.bytes_;
-  return others + account.turn_bytes_ <= total_.bytes_max / 2 || receiving_ == nullptr ||
-         executor_.now() - receiving_since_ >= limits::kTurnMax;
+  return others + account.turn_bytes_ <= total_.bytes_max / 2;
 }
 
+// Each line receives one request even without room, so it moves whoever holds the memory.
+bool InFlight::may_receive(const Account& account) const {
+  const Line& line = *account.line_;
+  return has_room(account) || line.receiving == nullptr ||
+         executor_.now() - line.receiving->turn_since_ >= line.turn_max;
+}
+
+// A slow sender may begin with a burst. The fast line would let too many of those in at once, so a
+// trial finds them while they hold little.
 void InFlight::begin_turn(Account& account) {
-  receiving_ = &account;
-  receiving_since_ = executor_.now();
+  const bool is_tried =
+      account.trial_ == Trial::kDue && account.line_ == &fast_line_ && !has_room(account);
+  account.trial_ = is_tried ? Trial::kRunning : Trial::kOver;
+  if (is_tried) account.turn_bytes_ = std::min(account.turn_bytes_, account.trial_bytes_);
+  account.line_->receiving = &account;
+  account.turn_since_ = executor_.now();
 }
 
-void InFlight::give_turns() {
-  const base::Instant now = executor_.now();
-  while (!line_.empty()) {
-    Account& next = *line_.front();
-    if (!may_receive(next) && now - next.waits_since_ < limits::kTurnWaitMax)
-      return executor_.timers().set(turn_timer_, now + kRecountEvery);
-    line_.pop_front();
+void InFlight::give_turns(Line& line) {
+  while (!line.waiting.empty()) {
+    Account& next = *line.waiting.front();
+    if (!may_receive(next) && executor_.now() - next.waits_since_ < limits::kTurnWaitMax) return;
+    line.waiting.pop_front();
     next.place_in_line_.reset();
     begin_turn(next);
     next.holder_.on_turn(next.turn_bytes_);
   }
+}
+
+void InFlight::on_turn_timer() {
+  give_turns(fast_line_);
+  give_turns(slow_line_);
+  if (has_waiting() && !turn_timer_.is_set())
+    executor_.timers().set(turn_timer_, executor_.now() + kRecountEvery);
 }
 
 }  // namespace broker::api

@@ -3,9 +3,10 @@
 // for each reactor, used by its thread only; they share one total.
 //
 // Above half of the limit, sessions delay requests that may need much, and long requests take turns
-// to be received, so that TCP slows their senders down. Above the limit, connections are closed.
-// Nothing waits without a deadline for a client to give memory back, so there is no
-// deadlock. Each reactor spares one connection, so the largest request passes whatever the limit.
+// to be received, so that TCP slows their senders down. Slow senders wait in a line of their own,
+// so that they do not hold up fast ones. Above the limit, connections are closed. Nothing waits
+// without a deadline for a client to give memory back, so there is no deadlock. Each reactor spares
+// one connection, so the largest request passes whatever the limit.
 #pragma once
 
 #include <atomic>
@@ -32,6 +33,9 @@ struct InFlightTotal {
 std::size_t in_flight_bytes_max(const config::BrokerConfig& config);
 
 class InFlight {
+  struct Line;
+  enum class Trial : std::uint8_t { kDue, kRunning, kOver };
+
  public:
   // A holder is a connection.
   class Holder {
@@ -62,11 +66,22 @@ class InFlight {
       if (in_steps(bytes) != bytes_) in_flight_.change(*this, in_steps(bytes));
     }
 
+    // The first bytes of a long request have arrived. The time from the first such call until
+    // take_turn() tells whether the sender is slow.
+    void begin_request() {
+      if (!request_since_) request_since_ = in_flight_.executor_.now();
+    }
     // Returns whether the holder may receive so many bytes of one request now. Otherwise it stops
     // reading until Holder::on_turn(). It asks again if the same request needs more.
-    bool take_turn(std::size_t bytes) { return in_flight_.take_turn(*this, bytes); }
+    // Without room, a connection's first turn is only for `trial_bytes`, as turn_bytes() then says.
+    bool take_turn(std::size_t bytes, std::size_t trial_bytes = SIZE_MAX) {
+      trial_bytes_ = trial_bytes;
+      return in_flight_.take_turn(*this, bytes);
+    }
+    std::size_t turn_bytes() const { return turn_bytes_; }
     // The request has arrived, or never will.
     void end_turn() {
+      request_since_.reset();
       if (turn_bytes_ > 0) in_flight_.end_turn(*this);
     }
     bool awaits_turn() const { return place_in_line_.has_value(); }
@@ -81,7 +96,13 @@ class InFlight {
     base::Instant since_{};
     std::list<Account*>::iterator place_;  // It is valid while bytes_ > 0.
     std::size_t turn_bytes_ = 0;           // The holder may receive this much, or waits to.
+    std::size_t trial_bytes_ = 0;
+    Trial trial_ = Trial::kDue;
+    std::optional<base::Instant> request_since_;
     base::Instant waits_since_{};
+    base::Instant turn_since_{};
+    std::optional<base::Duration> last_turn_took_;
+    Line* line_ = nullptr;  // It is valid while turn_bytes_ > 0.
     std::optional<std::list<Account*>::iterator> place_in_line_;
   };
 
@@ -98,6 +119,12 @@ class InFlight {
   }
 
  private:
+  struct Line {
+    const base::Duration turn_max;  // After this time, a turn no longer holds up the next one.
+    std::list<Account*> waiting{};
+    const Account* receiving = nullptr;  // It got the latest turn, and has not ended it.
+  };
+
   static std::size_t in_steps(std::size_t bytes) {
     return bytes - bytes % limits::kInFlightStepBytes;
   }
@@ -110,9 +137,13 @@ class InFlight {
   void on_timer();
   bool take_turn(Account& account, std::size_t bytes);
   void end_turn(Account& account);
+  bool has_waiting() const { return !fast_line_.waiting.empty() || !slow_line_.waiting.empty(); }
+  bool is_slow(const Account& account) const;
+  bool has_room(const Account& account) const;
   bool may_receive(const Account& account) const;
   void begin_turn(Account& account);
-  void give_turns();
+  void give_turns(Line& line);
+  void on_turn_timer();
 
   InFlightTotal& total_;
   io::Executor& executor_;
@@ -120,9 +151,8 @@ class InFlight {
   std::size_t bytes_ = 0;          // This is the sum of the listed accounts.
   std::size_t evicted_bytes_ = 0;  // This is the part that evicted accounts hold.
   base::Timer timer_;
-  std::list<Account*> line_;            // These wait for their turns.
-  const Account* receiving_ = nullptr;  // It got the latest turn, and has not ended it.
-  base::Instant receiving_since_{};
+  Line fast_line_;
+  Line slow_line_;
   base::Timer turn_timer_;
 };
 

@@ -33,6 +33,11 @@ class FakeHolder final : public InFlight::Holder {
   void ask(std::size_t steps) {
     if (account.take_turn(steps * kStep)) hold(steps);
   }
+  void ask_slowly(sim::World& world, std::size_t steps) {
+    account.begin_request();
+    world.run_for(milliseconds(60));
+    ask(steps);
+  }
   void finish() {
     account.end_turn();
     hold(0);
@@ -77,10 +82,10 @@ TEST_F(InFlightTest, RequestsTakeTurns) {
   FakeHolder second(in_flight);
   FakeHolder third(in_flight);
   FakeHolder fourth(in_flight);
-  first.ask(20);
-  second.ask(20);
-  third.ask(25);
-  fourth.ask(5);
+  first.ask_slowly(world, 20);
+  second.ask_slowly(world, 20);
+  third.ask_slowly(world, 25);
+  fourth.ask_slowly(world, 5);
   first.ask(40);
   world.run_for(milliseconds(100));
   EXPECT_EQ(total.bytes, 40 * kStep);
@@ -97,8 +102,11 @@ TEST_F(InFlightTest, RequestsTakeTurns) {
 // hundred of them are ahead of it, and one leaves while it waits.
 TEST_F(InFlightTest, NoRequestWaitsForEver) {
   std::list<FakeHolder> stalled;
-  for (int i = 0; i < 100; ++i) stalled.emplace_back(in_flight).ask(30);
+  for (int i = 0; i < 100; ++i) stalled.emplace_back(in_flight).account.begin_request();
   FakeHolder last(in_flight);
+  last.account.begin_request();
+  world.run_for(milliseconds(60));
+  for (FakeHolder& each : stalled) each.ask(30);
   last.ask(2);
   stalled.pop_back();
   world.run_for(limits::kTurnMax + milliseconds(100));
@@ -107,6 +115,55 @@ TEST_F(InFlightTest, NoRequestWaitsForEver) {
   world.run_for(limits::kTurnWaitMax);
   EXPECT_EQ(last.bytes, 2 * kStep);
   EXPECT_EQ(last.evictions, 0);
+}
+
+// Goal: a connection's previous turn decides its line, however its request begins. Method: while
+// slow senders wait, one that was fast begins slowly, and one that was slow begins at once.
+TEST_F(InFlightTest, ThePreviousTurnDecidesWhoIsSlow) {
+  FakeHolder fast(in_flight);
+  FakeHolder slow(in_flight);
+  fast.ask(2);
+  fast.finish();
+  slow.ask(2);
+  world.run_for(limits::kTurnMax);
+  slow.finish();
+  std::list<FakeHolder> others;
+  for (int i = 0; i < 3; ++i) others.emplace_back(in_flight).ask_slowly(world, 50);
+  slow.ask(2);
+  fast.ask_slowly(world, 2);
+  EXPECT_TRUE(slow.account.awaits_turn());
+  EXPECT_EQ(fast.bytes, 2 * kStep);
+}
+
+// Goal: without room, a new connection gets all that it asks for only after a fast trial. Method:
+// one asks again at once, and one late, when a slow sender has the turn.
+TEST_F(InFlightTest, ATrialFindsSlowSenders) {
+  FakeHolder slow(in_flight);
+  FakeHolder fast(in_flight);
+  FakeHolder bursty(in_flight);
+  slow.ask_slowly(world, 50);
+  EXPECT_TRUE(fast.account.take_turn(20 * kStep, kStep));
+  EXPECT_EQ(fast.account.turn_bytes(), kStep);
+  EXPECT_TRUE(fast.account.take_turn(20 * kStep, kStep));
+  EXPECT_EQ(fast.account.turn_bytes(), 20 * kStep);
+  fast.finish();
+  EXPECT_TRUE(bursty.account.take_turn(20 * kStep, kStep));
+  world.run_for(milliseconds(60));
+  EXPECT_FALSE(bursty.account.take_turn(20 * kStep, kStep));
+  slow.finish();
+  world.run_for(milliseconds(2));
+  EXPECT_EQ(bursty.bytes, 20 * kStep);
+}
+
+// Goal: fast senders cannot starve a slow one. Method: they fill the room and their own line.
+TEST_F(InFlightTest, SlowSendersHaveTheirOwnTurn) {
+  FakeHolder slow(in_flight);
+  slow.account.begin_request();
+  world.run_for(milliseconds(60));
+  std::list<FakeHolder> fast;
+  for (int i = 0; i < 10; ++i) fast.emplace_back(in_flight).ask(25);
+  slow.ask(10);
+  EXPECT_EQ(total.bytes, 60 * kStep);
 }
 
 // Goal: a reactor within its share closes nothing, and the other one makes room by itself. Method:

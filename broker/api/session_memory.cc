@@ -18,6 +18,11 @@ constexpr std::size_t kKeptPerByte = 4;
 constexpr std::size_t kKeptPerEntry = 1 << 10;
 // A long frame is counted with twice what has arrived, but at least with this.
 constexpr std::size_t kFirstWantedBytes = 2 << 20;
+// This much of a long frame is received without a turn, and shows how fast the client sends. Even
+// with one more read it is too little to be counted, so a client that stalls in it holds up nobody.
+constexpr std::size_t kBeginningBytes = limits::kInFlightStepBytes / 2;
+// A trial (InFlight::Account::take_turn) is for twice what has arrived, but at least for this.
+constexpr std::size_t kTrialBytesMin = 4 * limits::kInFlightStepBytes - 1;
 
 // Returns whether the response may be long although the request is short.
 bool describes_state(wire::ApiKey key) {
@@ -87,7 +92,15 @@ void Session::count_input(std::size_t unconsumed_bytes) {
   wanted_ = std::min(wanted_, std::max(kFirstWantedBytes, 2 * unconsumed_bytes));
   const bool needs_turn = wanted_ > limits::kInFlightStepBytes && !closed_ &&
                           authentication_.is_authenticated() && !is_peer_broker();
-  if (needs_turn && !account_.take_turn(wanted_)) wanted_ = 0;
+  if (needs_turn && unconsumed_bytes < kBeginningBytes) {
+    account_.begin_request();
+    wanted_ = kBeginningBytes;
+  } else if (needs_turn) {
+    const bool is_in_turn = unconsumed_bytes < account_.turn_bytes() && !account_.awaits_turn();
+    const std::size_t trial_bytes = std::max(kTrialBytesMin, 2 * unconsumed_bytes);
+    const bool may_receive = is_in_turn || account_.take_turn(wanted_, trial_bytes);
+    wanted_ = may_receive ? std::min(wanted_, account_.turn_bytes()) : 0;
+  }
   input_bytes_ = std::max(wanted_, unconsumed_bytes);
   count_memory();
 }

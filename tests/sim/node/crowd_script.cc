@@ -1,5 +1,5 @@
-// Many producers send long requests at once to a node with little memory. Some of them stall or
-// disconnect in the middle of a request.
+// Many producers send long requests at once to a node with little memory. Some of them send
+// slowly, or stall or disconnect in the middle of a request.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -22,6 +22,7 @@ constexpr std::size_t kRequestsEach = 2;
 constexpr int kProducers = 14;
 // The stalled requests stay below half of the limit, above which the broker may close connections.
 constexpr int kStalledMax = 2;
+constexpr std::chrono::milliseconds kPieceEvery{70};
 
 class CrowdRun : public ScriptedLife {
  public:
@@ -85,7 +86,24 @@ class CrowdRun : public ScriptedLife {
     return framed(request, 8, 1);
   }
 
+  void send_slowly(const std::shared_ptr<RawPeer>& peer) {
+    const std::ptrdiff_t piece_bytes = random_.between(20'000, 100'000);
+    std::chrono::milliseconds delay{0};
+    for (std::size_t i = 0; i < kRequestsEach; ++i) {
+      const base::Bytes request = long_request();
+      for (auto from = request.begin(); from != request.end();) {
+        const auto to = from + std::min(piece_bytes, request.end() - from);
+        world_.after(delay += kPieceEvery, [peer, piece = base::Bytes(from, to)] {
+          if (!peer->closed) peer->send(piece);
+        });
+        from = to;
+      }
+    }
+    patient_.push_back(peer);
+  }
+
   void send(const std::shared_ptr<RawPeer>& peer) {
+    if (random_.chance(1, 6)) return send_slowly(peer);
     if (random_.chance(5, 6)) {
       for (std::size_t i = 0; i < kRequestsEach; ++i) peer->send(long_request());
       return patient_.push_back(peer);
