@@ -45,7 +45,7 @@ class GitHub(http.server.BaseHTTPRequestHandler):
         elif self.command in ("POST", "PATCH"):
             home = f"https://{self.headers['Host']}"
             state["release"] |= json.loads(body) | {"url": f"{home}/release", "upload_url": f"{home}/upload"}
-        elif self.command == "GET" and not state["release"]:
+        elif not state["release"]:
             status, reply = 404, {"message": "Not Found"}
         self.send_response(status)
         self.send_header("Content-Type", "application/json")
