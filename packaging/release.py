@@ -60,7 +60,8 @@ def check(arguments: argparse.Namespace) -> None:
 
 
 def check_is_new() -> None:
-    earlier = subprocess.run(["gh", "release", "view", f"v{VERSION}"], capture_output=True, text=True)
+    earlier = subprocess.run(["gh", "release", "view", f"v{VERSION}", "--json", "tagName"], capture_output=True,
+                             text=True)
     if earlier.returncode == 0:
         raise RuntimeError(f"the release v{VERSION} exists, and its image must not change; use a new version")
     if "not found" not in earlier.stderr:
