@@ -209,7 +209,9 @@ class DevCluster {
 
   void take_children() {
     int status = 0;
-    for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG | WUNTRACED | WCONTINUED)) > 0;) {
+    // The gateway is the child of another thread, which needs its status.
+    constexpr int kOptions = WNOHANG | WUNTRACED | WCONTINUED | __WNOTHREAD;
+    for (pid_t pid; (pid = waitpid(-1, &status, kOptions)) > 0;) {
       const auto found = std::ranges::find_if(members_, [&](const DevMember& each) {
         return each.process && each.process->pid == pid;
       });

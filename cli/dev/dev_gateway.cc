@@ -25,6 +25,9 @@ constexpr milliseconds kWatchInterval{500};
 // The gateway needs at most five seconds to finish its requests.
 constexpr milliseconds kStopTimeout{7000};
 constexpr milliseconds kStopInterval{2};
+// A gateway that is killed sooner after its first start would probably never run.
+constexpr milliseconds kStartTime{2000};
+constexpr milliseconds kRestartPause{2000};
 
 std::string gateway_program() { return own_directory() + "/moldau-gateway"; }
 
@@ -34,11 +37,10 @@ void say(const std::string& text) {
   std::fflush(stdout);
 }
 
-// The loop of a dev cluster may have collected the child already, so its status is not reliable.
-bool collect_if_ended(const ProcessId& process) {
-  if (!has_ended(process)) return false;
-  waitpid(process.pid, nullptr, WNOHANG);
-  return true;
+// Returns the wait status of a child that has ended.
+std::optional<int> collect_if_ended(const ProcessId& process) {
+  int status = 0;
+  return waitpid(process.pid, &status, WNOHANG) == 0 ? std::nullopt : std::optional(status);
 }
 
 void stop_process_group(const ProcessId& process) {
@@ -135,18 +137,19 @@ bool DevGateway::is_stopped_within(milliseconds span) const {
   return stopped_.wait_for(span) == std::future_status::ready;
 }
 
-// Returns false if the program could not be started, or had to be stopped.
-bool DevGateway::run_to_end(const std::vector<std::string>& arguments, const std::string& what) {
+// Returns the wait status, or nothing if the program could not be started or had to be stopped.
+std::optional<int> DevGateway::run_to_end(const std::vector<std::string>& arguments,
+                                          const std::string& what) {
   const auto process = spawn(arguments, log_);
   if (!process) {
     say(what + " could not be started: " + process.error());
-    return false;
+    return std::nullopt;
   }
   while (!is_stopped_within(kWatchInterval)) {
-    if (collect_if_ended(*process)) return true;
+    if (const auto status = collect_if_ended(*process)) return status;
   }
   stop_process_group(*process);
-  return false;
+  return std::nullopt;
 }
 
 void DevGateway::supervise(const std::vector<std::string>& arguments, const std::string& build) {
@@ -160,7 +163,14 @@ void DevGateway::supervise(const std::vector<std::string>& arguments, const std:
       return report("the gateway could not be built");
     say("the gateway has been built, and is starting at " + url_);
   }
-  if (run_to_end(arguments, "the gateway")) report("the gateway has exited");
+  const auto started_by = std::chrono::steady_clock::now() + kStartTime;
+  while (const auto status = run_to_end(arguments, "the gateway")) {
+    if (!WIFSIGNALED(*status) || std::chrono::steady_clock::now() < started_by)
+      return report("the gateway has exited");
+    say(fmt::format("the gateway was killed by signal {}, and starts again in {} s; its log is {}",
+                    WTERMSIG(*status), kRestartPause.count() / 1000, log_));
+    if (is_stopped_within(kRestartPause)) return;
+  }
 }
 
 }  // namespace cli

@@ -1,5 +1,5 @@
 // Runs moldau-gateway beside the brokers of `moldau dev`. The brokers never depend on it: if it is
-// missing or dies, `moldau dev` says so and goes on.
+// missing or exits, `moldau dev` says so and goes on. If a signal kills it, it is started again.
 #pragma once
 
 #include <chrono>
@@ -48,7 +48,7 @@ class DevGateway {
  private:
   // These run on the object's thread, whose end kills the child.
   void supervise(const std::vector<std::string>& arguments, const std::string& build);
-  bool run_to_end(const std::vector<std::string>& arguments, const std::string& what);
+  std::optional<int> run_to_end(const std::vector<std::string>& arguments, const std::string& what);
   bool is_stopped_within(std::chrono::milliseconds span) const;
 
   std::string greeting_;

@@ -6,6 +6,7 @@ import os
 import re
 import signal
 import socket
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -84,7 +85,11 @@ def death_of_either(stack: Stack) -> None:
     with dev(stack, "--gateway-port", "0", "--brokers", "1", "--controllers", "1") as node:
         check("moldau dev kill broker 1" in node.log(), node.log())
         node.client()
+        time.sleep(2)  # A gateway that is killed sooner is not started again.
         os.kill(node.gateway_pid(), signal.SIGKILL)
+        until("the signal is reported", 30, lambda: "the gateway was killed by signal 9" in node.log())
+        node.client()
+        os.kill(node.gateway_pid(), signal.SIGTERM)
         until("the death is reported", 30, lambda: "the gateway has exited" in node.log())
         equal(node.stop().status, 0, node.log())
     with dev(stack, "--gateway-port", "0") as node:
@@ -107,6 +112,6 @@ def run_dev(suite: Suite, stack: Stack) -> None:
     if stack.is_kafka:
         return
     for name, test in (("a taken default port does not stop it", taken_default_port),
-                       ("the brokers outlive the gateway, but not the reverse", death_of_either),
+                       ("a killed gateway starts again; the brokers outlive it, but not the reverse", death_of_either),
                        ("with --secure the gateway needs a login", secured_after_a_build)):
         suite.run(f"dev: {name}", functools.partial(test, stack))
