@@ -4,7 +4,6 @@
 #include <set>
 #include <string>
 
-#include "common/client/limits.h"
 #include "common/record/batch_view.h"
 #include "common/record/compress.h"
 #include "common/record/control.h"
@@ -18,13 +17,21 @@ std::unexpected<Error> corrupt(std::string_view why) {
       Error{.what = std::string(why), .retriable = false, .kind = Error::Kind::kCorruptBatch});
 }
 
-std::unexpected<Error> too_large(const record::BatchView& batch) {
-  return std::unexpected(
-      Error{.what = "its records, up to offset " + std::to_string(batch.last_offset().value()) +
-                    ", decompress to more than " + std::to_string(kDecompressedBytesMax >> 20) +
-                    " MiB, which is the limit of this client",
-            .retriable = false,
-            .kind = Error::Kind::kBatchTooLarge});
+std::unexpected<Error> too_large(const std::string& subject, std::size_t size_max,
+                                 std::string_view hint) {
+  return std::unexpected(Error{.what = subject + " more than " + std::to_string(size_max >> 20) +
+                                       " MiB, which is the limit of this client",
+                               .hint = std::string(hint),
+                               .retriable = false,
+                               .kind = Error::Kind::kBatchTooLarge});
+}
+
+std::size_t size_of(const record::RecordView& record) {
+  const auto part_size = [](const auto& bytes) { return bytes ? bytes->size() : 0; };
+  std::size_t size = part_size(record.key) + part_size(record.value);
+  for (const auto& header : record.headers)
+    size += sizeof(header) + header.key.size() + part_size(header.value);
+  return size;
 }
 
 std::optional<std::string_view> text_of(const std::optional<base::BytesView>& bytes) {
@@ -54,8 +61,8 @@ class AbortedProducers {
 class Walk {
  public:
   Walk(std::int64_t from, std::vector<AbortedRange> aborted, FetchedRecord message,
-       const std::function<bool(const FetchedRecord&)>& sink)
-      : aborted_(std::move(aborted)), message_(std::move(message)), sink_(sink) {
+       const std::function<bool(const FetchedRecord&)>& sink, const WalkLimits& limits)
+      : aborted_(std::move(aborted)), message_(std::move(message)), sink_(sink), limits_(limits) {
     result_.next = from;
   }
 
@@ -99,8 +106,12 @@ class Walk {
     base::BytesView section = batch.records();
     base::Bytes plain;
     if (*codec != record::Codec::kNone) {
-      auto out = record::decompress(*codec, section, kDecompressedBytesMax);
-      if (!out && out.error() == record::DecompressError::kTooLarge) return too_large(batch);
+      auto out = record::decompress(*codec, section, limits_.decompressed_size_max);
+      if (!out && out.error() == record::DecompressError::kTooLarge) {
+        const std::string last = std::to_string(batch.last_offset().value());
+        return too_large("its records, up to offset " + last + ", decompress to",
+                         limits_.decompressed_size_max, limits_.hint);
+      }
       if (!out) return corrupt(record::to_string(out.error()));
       plain = std::move(*out);
       section = plain;
@@ -113,6 +124,10 @@ class Walk {
     while (reader.next(record)) {
       message_.offset = batch.base_offset().value() + record.offset_delta;
       if (message_.offset < result_.next) continue;
+      if (size_of(record) > limits_.record_size_max) {
+        return too_large("the record at offset " + std::to_string(message_.offset) + " has",
+                         limits_.record_size_max, limits_.hint);
+      }
       fill(batch, record);
       bool go_on = sink_(message_);
       result_.next = message_.offset + 1;
@@ -142,6 +157,7 @@ class Walk {
   AbortedProducers aborted_;
   FetchedRecord message_;
   const std::function<bool(const FetchedRecord&)>& sink_;
+  const WalkLimits& limits_;
   WalkResult result_;
 };
 
@@ -149,8 +165,9 @@ class Walk {
 
 Try<WalkResult> walk_batches(base::BytesView bytes, std::int64_t from,
                              std::vector<AbortedRange> aborted, FetchedRecord message,
-                             const std::function<bool(const FetchedRecord&)>& sink) {
-  return Walk(from, std::move(aborted), std::move(message), sink).run(bytes);
+                             const std::function<bool(const FetchedRecord&)>& sink,
+                             const WalkLimits& limits) {
+  return Walk(from, std::move(aborted), std::move(message), sink, limits).run(bytes);
 }
 
 }  // namespace client

@@ -2,12 +2,15 @@
 // without those of aborted transactions. Pure.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string_view>
 #include <vector>
 
 #include "common/base/bytes.h"
 #include "common/client/error.h"
+#include "common/client/limits.h"
 #include "common/client/record.h"
 
 namespace client {
@@ -24,11 +27,20 @@ struct WalkResult {
   bool stopped = false;            // by the sink
 };
 
+// A reader with little memory lowers these. The walk fails at a batch or record that exceeds them.
+struct WalkLimits {
+  std::size_t decompressed_size_max = kDecompressedBytesMax;
+  // It counts the key, the value and the headers, including the memory that each header takes.
+  std::size_t record_size_max = SIZE_MAX;
+  std::string_view hint;  // It becomes the hint of that error.
+};
+
 // Shows records from offset `from` on. `message` carries what is the same for all (topic,
 // partition). The sink says whether to go on; its views live until it returns. The error is
 // kCorruptBatch or kBatchTooLarge, and names the batch.
 Try<WalkResult> walk_batches(base::BytesView bytes, std::int64_t from,
                              std::vector<AbortedRange> aborted, FetchedRecord message,
-                             const std::function<bool(const FetchedRecord&)>& sink);
+                             const std::function<bool(const FetchedRecord&)>& sink,
+                             const WalkLimits& limits = {});
 
 }  // namespace client

@@ -143,5 +143,22 @@ TEST(BatchWalk, NamesTheLimitOfDecompression) {
   EXPECT_EQ(walked.error().kind, Error::Kind::kBatchTooLarge) << walked.error().what;
 }
 
+// Goal: lowered limits stop a walk at the record or batch that exceeds them, and name its place.
+// Method: a small record and one of 2 MiB share a compressed batch.
+TEST(BatchWalk, StopsAtALoweredLimit) {
+  base::Bytes bytes;
+  append(bytes, {.values = {"a", std::string(2 << 20, 'x')}, .codec = record::Codec::kLz4});
+  int count = 0;
+  const auto sink = [&](const FetchedRecord&) { return ++count > 0; };
+  auto walked = walk_batches(bytes, 0, {}, {}, sink, {.record_size_max = 1 << 20, .hint = "h"});
+  ASSERT_FALSE(walked);
+  EXPECT_TRUE(walked.error().what.contains("record at offset 1 has more than 1 MiB"));
+  EXPECT_EQ(walked.error().hint, "h");
+  walked = walk_batches(bytes, 0, {}, {}, sink, {.decompressed_size_max = 1 << 20});
+  ASSERT_FALSE(walked);
+  EXPECT_EQ(walked.error().kind, Error::Kind::kBatchTooLarge);
+  EXPECT_EQ(count, 1);
+}
+
 }  // namespace
 }  // namespace client

@@ -340,7 +340,8 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
     return !reading.is_stopped;
   };
   auto walked = walk_batches(data.records.bytes, range.next, std::move(aborted),
-                             {.topic = topic.info.name, .partition = partition.index}, on_record);
+                             {.topic = topic.info.name, .partition = partition.index}, on_record,
+                             options_.limits);
   if (!walked) {
     walked.error().what.insert(0, partition_name(topic.info.name, partition.index) + ": ");
     return std::unexpected(std::move(walked.error()));

@@ -30,6 +30,7 @@ class Fetcher {
     std::int32_t bytes_max = kFetchBytesMax;  // It limits the response of each leader.
     // Without this, a topic that is deleted and created again is read on at the same offsets.
     bool fails_on_new_topic_id = false;
+    WalkLimits limits;
   };
   // The part of one partition that is read.
   struct Range {

@@ -8,6 +8,7 @@
 #include "gateway/admin/connect/status_topics.h"
 #include "gateway/api/router.h"
 #include "gateway/api/services.h"
+#include "gateway/records/fetch.h"
 
 namespace gateway {
 
@@ -24,7 +25,7 @@ class AdminApi final : public Api {
   io::Task<Answer> serve(const Endpoint& endpoint, Call& call);
 
   Services& services_;
-  console_api::StatusTopics status_topics_{services_.executor};
+  console_api::StatusTopics status_topics_{services_.executor, read_limits_of(services_.settings)};
   std::multiset<Clients*> busy_;  // It has an entry for each request in progress.
   bool is_shut_down_ = false;
 };

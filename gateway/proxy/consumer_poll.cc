@@ -10,6 +10,7 @@
 #include "common/client/offsets.h"
 #include "gateway/proxy/consumer_instance.h"
 #include "gateway/proxy/topic_metadata.h"
+#include "gateway/records/fetch.h"
 #include "gateway/records/limits.h"
 
 namespace gateway::proxy {
@@ -167,7 +168,8 @@ io::Task<Try<void>> ConsumerInstance::begin_reading() {
   const client::Fetcher::Options how{.read_committed = config_.reads_committed,
                                      .long_poll = kLongPoll,
                                      .response_timeout = kSessionTimeout,
-                                     .bytes_max = kInstanceFetchBytes};
+                                     .bytes_max = kInstanceFetchBytes,
+                                     .limits = read_limits_of(services_.settings)};
   const auto reading = std::make_shared<Reading>(
       link, client::Fetcher(*link, how, [this](const std::string& gap) { gap_ = gap; }));
   std::vector<client::TopicPartition> readable;

@@ -259,7 +259,10 @@ class Receiver {
       round.unavailable.insert(partition);
       round.errors.add(std::move(error));
     }
-    const auto has_room = [&] { return delivery.chunk.size < kReceivedRecordsSizeMax; };
+    const Settings& settings = receiving_.services.settings;
+    const client::WalkLimits limits = read_limits_of(settings);
+    const std::size_t size_max = std::min(kReceivedRecordsSizeMax, limits.record_size_max / 4);
+    const auto has_room = [&] { return delivery.chunk.size < size_max; };
     const auto keep = [&](const client::FetchedRecord& record, std::int16_t delivery_count) {
       store_record(record, delivery.chunk);
       delivery.delivery_counts.push_back(delivery_count);
@@ -268,20 +271,25 @@ class Receiver {
     const client::AcquiredWalk walk =
         client::walk_acquired(has_room() ? data.records.bytes : base::BytesView(),
                               client::acquired_ranges_of(data.acquired_records),
-                              {.topic = queue_.topic->name, .partition = partition}, keep);
+                              {.topic = queue_.topic->name, .partition = partition}, keep, limits);
     if (walk.error) {
       // A response with other records does not report the error.
       receiving_.services.diag.warn("queue", "Records of a queue cannot be read",
                                     {{"group", queue_.group}, {"why", walk.error->what}});
       round.errors.add(*walk.error);
     }
+    // A record that only this gateway's memory cannot hold stays in the queue for other workers.
+    const bool lacks_memory = walk.error &&
+                              walk.error->kind == client::Error::Kind::kBatchTooLarge &&
+                              settings.memory_size < Settings::kAmpleMemorySize;
     for (const client::OffsetRun& run : walk.runs) {
       client::HeldRange range{delivery.holder, partition, run.first, run.last,
                               Acknowledgement::kUnsent};
       if (run.kind == kGap) range.type = Acknowledgement::kGap;
       // A batch that cannot be read, or that the leader has left out, uses up its deliveries, so
       // that it does not block the queue. The records behind a failed batch keep theirs.
-      if (run.kind == kFailed || (run.kind == kUnread && !walk.error && has_room()))
+      if ((run.kind == kFailed && !lacks_memory) ||
+          (run.kind == kUnread && !walk.error && has_room()))
         range.type = Acknowledgement::kRelease;
       (run.kind == kShown ? delivery.shown : delivery.leftovers).push_back(range);
     }

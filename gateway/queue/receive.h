@@ -19,7 +19,7 @@ struct Receiving {
   Services& services;
   SchemaSource& schemas;
   std::function<std::string()> entropy;  // It returns unpredictable bytes.
-  Gate fetches{services.executor, kReceivesMax};
+  Gate fetches{services.executor, services.settings.scaled_to_memory(kReceivesMax)};
   std::shared_ptr<QueueWatchTotals> watches = std::make_shared<QueueWatchTotals>();
 };
 

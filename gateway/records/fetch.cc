@@ -114,23 +114,36 @@ bool may_pass(const client::Error& error) {
          (error.retriable || error.code == wire::ErrorCode::kUnknownTopicOrPartition);
 }
 
+client::WalkLimits read_limits_of(const Settings& settings) {
+  if (settings.memory_size >= Settings::kAmpleMemorySize) return {};
+  // Only one batch is decompressed at a time. Several requests hold records at once, and the JSON
+  // of a record can be six times as long. The floor fits what brokers accept by default.
+  constexpr std::size_t kRecordSizeFloor = 2 << 20;
+  const std::size_t record_size = std::max(settings.memory_size / 32, kRecordSizeFloor);
+  return {.decompressed_size_max = 4 * record_size,
+          .record_size_max = record_size,
+          .hint = "raise the gateway's memory.bytes, or read the record with a Kafka client"};
+}
+
 client::Try<std::shared_ptr<const Chunk>> read_chunk(const FetchAsk& ask, const Fetched& fetched,
-                                                     std::int64_t end) {
+                                                     std::int64_t end,
+                                                     const client::WalkLimits& limits) {
   const auto chunk = std::make_shared<Chunk>(Chunk{.topic = ask.topic, .start = ask.offset});
-  const auto walked =
-      client::walk_batches(fetched.batches, ask.offset, fetched.aborted,
-                           {.topic = chunk->topic->name, .partition = ask.partition},
-                           [&](const client::FetchedRecord& record) {
-                             if (record.offset >= end) return false;
-                             store_record(record, *chunk);
-                             return chunk->size < kChunkSizeMax;
-                           });
+  const auto walked = client::walk_batches(
+      fetched.batches, ask.offset, fetched.aborted,
+      {.topic = chunk->topic->name, .partition = ask.partition},
+      [&](const client::FetchedRecord& record) {
+        if (record.offset >= end) return false;
+        store_record(record, *chunk);
+        return chunk->size < kChunkSizeMax;
+      },
+      limits);
   if (!walked && chunk->records.empty()) {
     client::Error error = walked.error();
     error.what.insert(0, client::partition_name(ask.topic->name, ask.partition) + ": ");
     return std::unexpected(std::move(error));
   }
-  // The records before a damaged batch are still returned.
+  // The records before a damaged batch, or one that is too large, are still returned.
   chunk->next = walked ? std::min(walked->next, end) : chunk->records.back().record.offset + 1;
   return chunk;
 }

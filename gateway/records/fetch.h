@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/client/batch_walk.h"
+#include "gateway/api/settings.h"
 #include "gateway/records/record_printer.h"
 #include "gateway/records/topic_cache.h"
 
@@ -75,8 +76,12 @@ struct Chunk {
 // Appends a copy of the record. Its topic still points to the same name.
 void store_record(const client::FetchedRecord& record, Chunk& chunk);
 
+// Returns the sizes of the batches and records that fit the gateway's memory.
+client::WalkLimits read_limits_of(const Settings& settings);
+
 // Copies the records from `ask.offset` up to `end`, and stops after kChunkSizeMax.
 client::Try<std::shared_ptr<const Chunk>> read_chunk(const FetchAsk& ask, const Fetched& fetched,
-                                                     std::int64_t end);
+                                                     std::int64_t end,
+                                                     const client::WalkLimits& limits);
 
 }  // namespace gateway

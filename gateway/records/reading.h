@@ -37,7 +37,7 @@ std::size_t work_of(const StoredRecord& stored, base::Duration printing_time);
 struct Reading {
   Services& services;
   SchemaSource& schemas;
-  Gate scans{services.executor, kScansMax};
+  Gate scans{services.executor, services.settings.scaled_to_memory(kScansMax)};
   Gate stream_fetches{services.executor, kStreamFetchesMax};
   ChunkCache chunks{};
   std::uint64_t last_source = 0;

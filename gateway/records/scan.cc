@@ -42,13 +42,16 @@ struct QuotaState {
 
 class Scan {
  public:
-  Scan(Reading& reading, Call& call, const ReadQuery& query, const ReadPlan& plan)
+  // It reserves `room_size` bytes for the response.
+  Scan(Reading& reading, Call& call, const ReadQuery& query, const ReadPlan& plan,
+       std::size_t room_size)
       : reading_(reading),
         call_(call),
         kafka_(call.caller->client()),
         clock_(reading.services.clock),
         query_(query),
         plan_(plan),
+        room_size_(room_size),
         topic_(plan.topic),
         printer_(reading.schemas, *call.caller, query.style, query.filter),
         page_(query.is_backward, query.count_max, query.size_max) {
@@ -69,7 +72,7 @@ class Scan {
       const int progress_before = progress_count_;
       for (auto& [leader, partitions] : by_leader) {
         if (const auto read = co_await read_from(leader, std::move(partitions)); !read)
-          co_return fail(read.error());
+          co_return end_at(read.error());
       }
       if (const auto until = std::exchange(throttled_until_, std::nullopt)) {
         if (has_advanced_ && !query_.wants_last) co_return finish(*until - kafka_.now());
@@ -85,8 +88,7 @@ class Scan {
 
  private:
   io::Task<Try<void>> enter() {
-    if (const auto room = co_await call_.exchange.reserve(query_.is_stream ? 0 : query_.size_max);
-        !room)
+    if (const auto room = co_await call_.exchange.reserve(query_.is_stream ? 0 : room_size_); !room)
       co_return fail(room.error().status, room.error().message);
     GateShare share{.user = call_.caller->name()};
     if (kafka_.now() < call_.caller->state<QuotaState>().serial_until) share.places_max = 1;
@@ -112,6 +114,14 @@ class Scan {
     if (pass_ == nullptr) CO_RETURN_IF_ERROR(co_await enter());
     started_ += kafka_.now() - began;
     co_return Try<void>();
+  }
+
+  // The records before one that is too large are returned. A later page then gets the error.
+  Try<Scanned> end_at(const client::Error& error) {
+    if (error.kind != client::Error::Kind::kBatchTooLarge || query_.is_backward || page_.empty())
+      return fail(error);
+    is_cut_short_ = true;
+    return finish();
   }
 
   bool must_end() const {
@@ -180,7 +190,8 @@ class Scan {
     if (fetched.error && fetched.error->code == wire::ErrorCode::kOffsetOutOfRange)
       co_return co_await skip_deleted(partition, *fetched.error);
     if (fetched.error) co_return std::unexpected(*fetched.error);
-    const auto chunk = read_chunk(ask, fetched, partition.range.end);
+    const auto chunk =
+        read_chunk(ask, fetched, partition.range.end, read_limits_of(reading_.services.settings));
     if (!chunk) co_return std::unexpected(chunk.error());
     const bool is_stuck = (*chunk)->next == partition.next;
     partition.fetch_size = std::min<std::int64_t>(partition.fetch_size * (is_stuck ? kGrowth : 2),
@@ -312,6 +323,7 @@ class Scan {
   const io::Clock& clock_;
   const ReadQuery& query_;
   const ReadPlan& plan_;
+  const std::size_t room_size_;
   base::Instant started_;  // The waits for a place and for a quota move it.
   const base::Instant quota_deadline_ = kafka_.now() + kQuotaWaitMax;
   std::optional<base::Instant> throttled_until_;
@@ -333,8 +345,18 @@ class Scan {
 
 io::Task<Try<Scanned>> scan(Reading& reading, Call& call, const ReadQuery& query,
                             const ReadPlan& plan) {
-  Scan running(reading, call, query, plan);
-  co_return co_await running.run();
+  std::optional<Scan> running(std::in_place, reading, call, query, plan, query.size_max);
+  Try<Scanned> page = co_await running->run();
+  if (!page || query.is_stream || page->records.empty()) co_return page;
+  // A page's only record can exceed the reserved room. Responses beyond the budget are cut off, so
+  // the page is dropped if there is no more room, and is read again once there is.
+  const std::size_t size = page->records.front().json.size();
+  if (size <= static_cast<std::size_t>(query.size_max)) co_return page;
+  std::ignore = co_await call.exchange.reserve(0);
+  if (call.exchange.has_room_for(size)) co_return page;
+  page->records.clear();
+  running.emplace(reading, call, query, plan, size);
+  co_return co_await running->run();
 }
 
 }  // namespace gateway

@@ -78,7 +78,8 @@ io::Task<client::Try<std::shared_ptr<const Chunk>>> StreamSource::load(const Cur
   std::shared_ptr<const Chunk> first;
   std::size_t size = 0;
   for (std::size_t i = 0; i < asks.size() && size < kChunkSizeMax; ++i) {
-    const auto chunk = read_chunk(asks[i], results[i], kUnknownEnd);
+    const auto chunk =
+        read_chunk(asks[i], results[i], kUnknownEnd, read_limits_of(reading_.services.settings));
     if (!chunk && i == 0) co_return chunk;
     if (!chunk || (*chunk)->next == (*chunk)->start) continue;
     if (i == 0) first = *chunk;

@@ -4,7 +4,6 @@
 #include <span>
 #include <utility>
 
-#include "common/client/batch_walk.h"
 #include "common/record/batch_view.h"
 
 namespace client {
@@ -51,7 +50,8 @@ bool are_disjoint(const std::vector<AcquiredRange>& sorted) {
 
 // Walks one batch at a time, so that it knows which offsets a failure concerns.
 Try<void> walk_each_batch(base::BytesView bytes, const FetchedRecord& message, RunBuilder& runs,
-                          const std::function<bool(const FetchedRecord&)>& on_record) {
+                          const std::function<bool(const FetchedRecord&)>& on_record,
+                          const WalkLimits& limits) {
   record::BatchReader batches(bytes);
   while (runs.next() != nullptr) {
     const std::int64_t from = runs.next()->first;
@@ -59,7 +59,7 @@ Try<void> walk_each_batch(base::BytesView bytes, const FetchedRecord& message, R
     // If no whole batch is left, walk_batches() tells whether the rest is damaged. The leader does
     // not acquire aborted records for a group that reads only committed ones.
     auto walked = walk_batches(batch ? batch->bytes() : bytes.subspan(batches.position()), from, {},
-                               message, on_record);
+                               message, on_record, limits);
     if (!walked) {
       // The failed batch's own last offset may be what is damaged. Without a header, only the
       // first offset is known to be affected.
@@ -80,7 +80,8 @@ Try<void> walk_each_batch(base::BytesView bytes, const FetchedRecord& message, R
 }  // namespace
 
 AcquiredWalk walk_acquired(base::BytesView batches, std::vector<AcquiredRange> ranges,
-                           const FetchedRecord& message, const AcquiredSink& sink) {
+                           const FetchedRecord& message, const AcquiredSink& sink,
+                           const WalkLimits& limits) {
   AcquiredWalk walk;
   if (ranges.empty()) return walk;
   std::ranges::sort(ranges, {}, &AcquiredRange::first);
@@ -100,7 +101,7 @@ AcquiredWalk walk_acquired(base::BytesView batches, std::vector<AcquiredRange> r
     runs.add_below(record.offset + 1, OffsetRun::Kind::kShown);
     return !walk.is_stopped;
   };
-  if (auto walked = walk_each_batch(batches, message, runs, on_record); !walked) {
+  if (auto walked = walk_each_batch(batches, message, runs, on_record, limits); !walked) {
     walk.error = std::move(walked.error());
     walk.error->what.insert(0, partition_name(message.topic, message.partition) + ": ");
   }

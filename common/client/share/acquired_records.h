@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/bytes.h"
+#include "common/client/batch_walk.h"
 #include "common/client/error.h"
 #include "common/client/record.h"
 
@@ -60,7 +61,8 @@ using AcquiredSink = std::function<bool(const FetchedRecord&, std::int16_t deliv
 
 // `message` has the topic and the partition.
 AcquiredWalk walk_acquired(base::BytesView batches, std::vector<AcquiredRange> ranges,
-                           const FetchedRecord& message, const AcquiredSink& sink);
+                           const FetchedRecord& message, const AcquiredSink& sink,
+                           const WalkLimits& limits = {});
 
 // Converts the AcquiredRecords of a response.
 template <class Acquired>

@@ -29,8 +29,9 @@ struct StatusTopics::Memory {
 // Brings a memory up to date for one request. Several readers can work on the same memory.
 class StatusTopics::Reader {
  public:
-  Reader(client::Client& kafka, SharedTopic topic, std::shared_ptr<Memory> memory)
-      : kafka_(kafka), topic_(std::move(topic)), memory_(std::move(memory)) {}
+  Reader(client::Client& kafka, SharedTopic topic, std::shared_ptr<Memory> memory,
+         client::WalkLimits limits)
+      : kafka_(kafka), topic_(std::move(topic)), memory_(std::move(memory)), limits_(limits) {}
 
   io::Task<client::Try<StatusReading>> run(const admin::PartitionOffsets& starts,
                                            base::Instant until) {
@@ -85,7 +86,7 @@ class StatusTopics::Reader {
     is_permitted_ = true;
     std::optional<std::int64_t>& end = open_[ask.partition];
     if (!end) end = fetched.high_watermark;
-    const auto chunk = read_chunk(ask, fetched, fetched.high_watermark);
+    const auto chunk = read_chunk(ask, fetched, fetched.high_watermark, limits_);
     if (!chunk) co_return std::unexpected(chunk.error());
     std::int64_t& next = memory_->positions[ask.partition].next;
     for (const StoredRecord& stored : (*chunk)->records) {
@@ -113,6 +114,7 @@ class StatusTopics::Reader {
   client::Client& kafka_;
   const SharedTopic topic_;
   const std::shared_ptr<Memory> memory_;
+  const client::WalkLimits limits_;
   // These partitions need another fetch. Each has its end as of the request's first fetch.
   std::map<std::int32_t, std::optional<std::int64_t>> open_;
   std::optional<client::Error> gap_;
@@ -142,7 +144,7 @@ io::Task<client::Try<StatusReading>> StatusTopics::read(client::Client& kafka,
   if (pass == nullptr)
     co_return std::unexpected(client::Error{.what = "too many requests are reading status topics"});
   Reader reader(kafka, std::make_shared<const client::TopicInfo>(std::move(info)),
-                memory_of(topic, starts, kafka.now()));
+                memory_of(topic, starts, kafka.now()), limits_);
   auto reading = co_await reader.run(starts, until);
   trim();
   co_return reading;

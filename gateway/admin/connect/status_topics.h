@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/admin/partitions.h"
+#include "common/client/batch_walk.h"
 #include "gateway/admin/connect/status_table.h"
 #include "gateway/admin/limits.h"
 #include "gateway/records/gate.h"
@@ -28,7 +29,8 @@ struct StatusReading {
 
 class StatusTopics {
  public:
-  explicit StatusTopics(io::Executor& executor) : readers_(executor, kStatusReadersMax) {}
+  explicit StatusTopics(io::Executor& executor, client::WalkLimits limits = {})
+      : limits_(limits), readers_(executor, kStatusReadersMax) {}
 
   // Reads up to the topic's end, but starts no further round of fetches after `until`. It fails if
   // no partition can be read. The references outlive the task.
@@ -43,6 +45,7 @@ class StatusTopics {
                                     const admin::PartitionOffsets& starts, base::Instant now);
   void trim();
 
+  const client::WalkLimits limits_;
   Gate readers_;
   std::map<std::string, std::shared_ptr<Memory>> memories_;
 };
