@@ -7,7 +7,6 @@ import sysconfig
 
 from harness import deps
 from harness.tree import ROOT, import_script
-from kube.lab import ARCHITECTURE
 
 oci = import_script("operator/image/oci.py")
 programs = import_script("operator/image/programs.py")
@@ -50,4 +49,4 @@ def build(out):
         client.file("opt/client/confluent_kafka.libs/" + os.path.basename(path), path)
     return oci.write_archive(out, NAME, [system, client], {
         "User": "10002:10002", "WorkingDir": "/", "Entrypoint": ["python3", "/opt/client/pod_client.py"], "Cmd": ["sleep"],
-        "Env": ["PATH=/usr/bin", "PYTHONDONTWRITEBYTECODE=1", "PYTHONHOME=/usr", "PYTHONPATH=/opt/client"]}, ARCHITECTURE)
+        "Env": ["PATH=/usr/bin", "PYTHONDONTWRITEBYTECODE=1", "PYTHONHOME=/usr", "PYTHONPATH=/opt/client"]})

@@ -12,7 +12,7 @@ from typing import Any
 from harness import deps
 from harness.tree import import_script
 from kube import client_image
-from kube.lab import ARCHITECTURE, Lab
+from kube.lab import Lab
 
 oci = import_script("operator/image/oci.py")
 programs = import_script("operator/image/programs.py")
@@ -53,5 +53,5 @@ def load_plugin(lab: Lab, name: str, jars: Iterable[str]) -> str:
 def load_tree(lab: Lab, name: str, reference: str, tree: Any, config: dict[str, Any]) -> None:
     """Loads an image of one layer. Compressing it would take longer than all the rest."""
     with tempfile.TemporaryDirectory() as folder:
-        oci.write_archive(f"{folder}/{name}.tar", reference, [tree], config, ARCHITECTURE, compression=0)
+        oci.write_archive(f"{folder}/{name}.tar", reference, [tree], config, compression=0)
         lab.load(f"{folder}/{name}.tar")

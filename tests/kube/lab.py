@@ -8,7 +8,6 @@ usage: lab.py build | up | down [--keep] | load FILE.tar | sh NODE [COMMAND...] 
 import argparse
 import glob
 import os
-import platform
 import re
 import shutil
 import signal
@@ -30,7 +29,6 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 SOURCES = os.path.join(HERE, "lab")
 CACHE = os.environ.get("MOLDAU_KUBE_CACHE") or os.path.expanduser("~/.cache/kubelab")
 KUBERNETES = "1.34.4"  # as compiled; packages.txt says what is installed
-ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())  # as images name it
 PROGRAMS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl", "etcd", "coredns")
 
 
@@ -97,7 +95,7 @@ def pause_image(folder):
         tree = oci.Tree()
         tree.file("pause", program)
         oci.write_archive(os.path.join(folder, "pause.tar"), "localhost/pause:1", [tree],
-                          {"Entrypoint": ["/pause"], "User": "65535:65535"}, ARCHITECTURE)
+                          {"Entrypoint": ["/pause"], "User": "65535:65535"})
 
 
 class Lab(Access):
