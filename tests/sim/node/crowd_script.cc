@@ -40,6 +40,7 @@ class CrowdRun : public ScriptedLife {
     creator_.create_all();
     if (!until("a topic is not created", [&] { return creator_.created(); })) return;
     std::vector<std::shared_ptr<RawPeer>> peers;
+    peers.reserve(kProducers);
     for (int i = 0; i < kProducers; ++i) peers.push_back(connect());
     const auto is_connected = [](const auto& peer) { return peer->connection != nullptr; };
     if (!until("a producer cannot connect",
