@@ -41,7 +41,7 @@ class GitHub(http.server.BaseHTTPRequestHandler):
         elif url.path == "/upload":
             state["files"][urllib.parse.parse_qs(url.query)["name"][0]] = body
         elif url.path.endswith("/graphql"):
-            reply = {"data": {"repository": {}}}
+            reply = {"data": {"repository": {"ref": {"id": TAG}} if b"ref(" in body else {}}}  # The tag was pushed.
         elif self.command in ("POST", "PATCH"):
             home = f"https://{self.headers['Host']}"
             state["release"] |= json.loads(body) | {"url": f"{home}/release", "upload_url": f"{home}/upload"}
