@@ -240,7 +240,7 @@ TEST(ReactorPool, SpreadsConnections) {
 // Goal: a signal is an event of the reactor, and a peer that is gone does not kill the process.
 // Method: a child process that signals itself and writes to a broken pipe; its exit code.
 TEST(Signals, ArriveOnTheReactor) {
-  // The child starts threads, which is safe only in a program that was executed anew.
+  // The child starts threads, which is safe only after an exec, not after a fork.
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const auto child = [] {
     block_signals();
