@@ -2,13 +2,13 @@
 // an immutable snapshot; only the broker's metadata flow replaces it.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "broker/membership/published.h"
 #include "common/base/uuid.h"
 #include "common/meta/persistent_map.h"
 
@@ -51,7 +51,7 @@ class PartitionTable {
   void replace(std::shared_ptr<const Snapshot> next) { current_.store(std::move(next)); }
 
  private:
-  std::atomic<std::shared_ptr<const Snapshot>> current_{std::make_shared<const Snapshot>()};
+  Published<Snapshot> current_{std::make_shared<const Snapshot>()};
 };
 
 }  // namespace broker

@@ -191,7 +191,7 @@ bool MetadataFollower::install(meta::ImagePtr next) {
 void MetadataFollower::advance(meta::ImagePtr next, const meta::Delta& delta) {
   const auto alive = alive_;
   const meta::ImagePtr before = image();
-  image_.store(next, std::memory_order_release);
+  image_.store(next);
   const bool is_small = delta.topics.size() == 1;
   if (MUTANT("follower-tells-nobody-of-leaders") && is_small && random_.chance(1, 20)) return;
   if (on_change_) on_change_(before, next, delta);

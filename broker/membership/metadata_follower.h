@@ -4,7 +4,6 @@
 // backoff.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -12,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/membership/published.h"
 #include "common/base/backoff.h"
 #include "common/base/diag.h"
 #include "common/base/ids.h"
@@ -51,7 +51,7 @@ class MetadataFollower {
   void on_too_old(std::function<void(const std::string& why)> told) { too_old_ = std::move(told); }
 
   // Never null. Any thread.
-  meta::ImagePtr image() const { return image_.load(std::memory_order_acquire); }
+  meta::ImagePtr image() const { return image_.load(); }
   // Runs `work` on `back` once this broker has applied the entry at `offset` (and OnChange has
   // returned); at once when it already has, or when offset is -1. After stop() it runs soon. Any
   // thread.
@@ -98,7 +98,7 @@ class MetadataFollower {
   // soon.
   base::Backoff backoff_{std::chrono::milliseconds(5), std::chrono::milliseconds(250)};
   std::shared_ptr<bool> alive_;  // false after stop(): late callbacks do nothing
-  std::atomic<meta::ImagePtr> image_;
+  Published<meta::Image> image_;
 };
 
 }  // namespace broker
