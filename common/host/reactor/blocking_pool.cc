@@ -1,5 +1,6 @@
 #include "common/host/reactor/blocking_pool.h"
 
+#include <pthread.h>
 #include <sched.h>
 #include <time.h>
 
@@ -106,6 +107,7 @@ std::size_t BlockingPool::thread_count() const {
 }
 
 void BlockingPool::serve() {
+  pthread_setname_np(pthread_self(), "blocking");  // It has inherited its creator's name.
   if (options_.is_batch) {
     const sched_param no_priority{};
     sched_setscheduler(0, SCHED_BATCH, &no_priority);  // A refusal costs only latency.

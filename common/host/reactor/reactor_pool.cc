@@ -1,8 +1,10 @@
 #include "common/host/reactor/reactor_pool.h"
 
+#include <pthread.h>
 #include <sched.h>
 
 #include <algorithm>
+#include <string>
 
 #include "common/base/check.h"
 
@@ -38,7 +40,11 @@ ReactorPool::~ReactorPool() { stop(); }
 void ReactorPool::start() {
   CHECK(threads_.empty());
   for (const auto& reactor : reactors_) {
-    threads_.emplace_back([&reactor = *reactor] { reactor.run(); });
+    threads_.emplace_back(
+        [&reactor = *reactor, name = "reactor-" + std::to_string(threads_.size())] {
+          pthread_setname_np(pthread_self(), name.c_str());
+          reactor.run();
+        });
   }
 }
 
