@@ -1,6 +1,7 @@
 // How the cluster is, in sentences that say what to do; and whether a broker may be away for a
 // while.
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "common/meta/tier/bucket.h"
@@ -51,6 +52,9 @@ class Examination {
   Examination(const meta::Image& image, const Settings& settings, const CoordinatorLoads& loads)
       : image_(image), settings_(settings), unloaded_(loads.unloaded(image)) {
     std::erase_if(unloaded_, [](const auto& each) { return !each.error; });
+    for (const auto& [id, broker] : image.brokers()) {
+      if (broker->draining) draining_replicas_[id] = 0;
+    }
   }
 
   proto::ClusterHealthReply examine() {
@@ -88,6 +92,10 @@ class Examination {
     } else if (health == PartitionHealth::kUnderReplicated) {
       under_.add(topic, index);
       under_.brokers.insert(missing.begin(), missing.end());
+    }
+    for (const base::BrokerId id : partition.replicas) {
+      if (const auto held = draining_replicas_.find(id); held != draining_replicas_.end())
+        ++held->second;
     }
     if (is_moving(partition)) moving_.add(topic, index);
     const bool led = partition.leader != meta::kNoBroker;
@@ -168,8 +176,7 @@ class Examination {
       }
       tell_directories(*broker, name);
       if (!broker->draining) continue;
-      int held = 0;
-      each_partition_of(id, image_, [&](const auto&, std::int32_t, const auto&) { ++held; });
+      const int held = draining_replicas_.at(id);
       tell_broker(id, proto::FINDING_KIND_BROKER_DRAINING,
                   held == 0 ? name + " is drained. You can stop and unregister it."
                             : name + " is being drained, with " + count_of(held, "replica") +
@@ -220,6 +227,7 @@ class Examination {
   const meta::Image& image_;
   const Settings& settings_;
   std::vector<CoordinatorLoads::Unloaded> unloaded_;  // that have failed
+  std::map<base::BrokerId, int> draining_replicas_;
   proto::ClusterHealthReply reply_;
   Group lost_;  // with the disk of the only one in sync
   Group offline_;

@@ -137,6 +137,8 @@ TEST_F(Health, TellsWhatIsUnderWay) {
             (std::vector<int>{proto::FINDING_KIND_BROKER_DRAINING, proto::FINDING_KIND_REASSIGNING,
                               proto::FINDING_KIND_LEADER_NOT_PREFERRED}));
   EXPECT_TRUE(health.healthy());
+  EXPECT_EQ(health.findings(0).message(),
+            "Broker 1 is being drained, with 1 replica left. Wait, or resume it.");
 }
 
 }  // namespace
