@@ -21,6 +21,7 @@
 #include "broker/membership/loss_reports.h"
 #include "broker/membership/metadata_follower.h"
 #include "broker/membership/registrar.h"
+#include "broker/node/reactor_roles.h"
 #include "broker/replication/broker_peers.h"
 #include "broker/replication/epoch_check.h"
 #include "broker/replication/gap_repairer.h"
@@ -44,7 +45,8 @@ Broker::Broker(Seams seams, config::BrokerConfig config)
       config_(std::move(config)),
       node_{.config = config_, .disk = seams_.disk, .clock = seams_.clock, .diag = seams_.diag} {
   node_.broker_id = base::BrokerId(config_.node_id.value_or(1));
-  access_control_ = std::make_unique<AccessControl>(config_, seams_.diag, seams_.reactors.size(),
+  access_control_ = std::make_unique<AccessControl>(config_, seams_.diag,
+                                                    serving_reactor_count(seams_.reactors.size()),
                                                     seams_.secret, seams_.token_keys);
   node_.access_control = access_control_.get();
   client_metrics_ = std::make_unique<ClientMetrics>(config_, seams_.clock, seams_.diag,
@@ -280,7 +282,7 @@ void Broker::host_partitions() {
 }
 
 Replicator::Options Broker::replicator_options() {
-  return {.fetchers = static_cast<std::size_t>(std::max(1, config_.num_replica_fetchers)),
+  return {.fetchers = static_cast<std::size_t>(config_.num_replica_fetchers),
           .fetch = {.self = node_.broker_id,
                     .leader = {},
                     .self_epoch = [this] { return registrar_->epoch(); },

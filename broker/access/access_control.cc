@@ -8,16 +8,18 @@
 namespace broker {
 
 AccessControl::AccessControl(const config::BrokerConfig& config, base::Diag& log,
-                             std::size_t reactors, std::string secret,
+                             std::size_t serving_reactors, std::string secret,
                              const std::map<std::string, KeySource*>& keys)
     : settings(*config.security),
       diag(log),
       quotas({settings.quota_samples, settings.quota_sample_seconds},
              {settings.mutation_samples, settings.mutation_sample_seconds}),
       connections({settings.quota_samples, settings.quota_sample_seconds}),
-      pending(reactors, PendingAuthentications(
-                            (static_cast<std::size_t>(settings.logins_pending_max) + reactors - 1) /
-                            reactors)),
+      // Reactor 0 has an entry even if it is not among the serving ones.
+      pending(serving_reactors + 1,
+              PendingAuthentications(
+                  (static_cast<std::size_t>(settings.logins_pending_max) + serving_reactors - 1) /
+                  serving_reactors)),
       config_(config),
       secret_(std::move(secret)) {
   connections.set({.given = &config.given});

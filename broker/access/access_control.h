@@ -40,7 +40,7 @@ class AccessControl {
  public:
   // Nonces are derived from `secret`, and `keys` has an entry for each listener that accepts
   // tokens. `config`, `log` and the key sources must outlive this object.
-  AccessControl(const config::BrokerConfig& config, base::Diag& log, std::size_t reactors,
+  AccessControl(const config::BrokerConfig& config, base::Diag& log, std::size_t serving_reactors,
                 std::string secret, const std::map<std::string, KeySource*>& keys);
 
   // The broker calls this before it tells any client that the change has taken effect.

@@ -96,8 +96,8 @@ struct Node {
   std::atomic<std::uint64_t> coordinator_refusals{0};
 
   std::shared_ptr<const meta::Image> image() const;
-  // Number of the reactor that owns what is keyed by `index` (coordinator shards).
-  Reactor& reactor_for(std::uint32_t index) { return *reactors[index % reactors.size()]; }
+  // Returns a serving reactor (reactor_roles.h). Consecutive indexes get different ones.
+  Reactor& reactor_for(std::uint32_t index);
 };
 
 }  // namespace broker

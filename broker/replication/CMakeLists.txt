@@ -6,7 +6,7 @@ moldau_library(broker_replication
     replica_repairer.cc replicator.cc skip_remote.cc
   DEPS broker_hosting client_connection)
 moldau_test(broker_replication_test SOURCES damage_repair_test.cc fetch_loop_test.cc peer_connection_test.cc
-    batch_restore_test.cc damaged_copy_test.cc gap_fill_test.cc
+    batch_restore_test.cc damaged_copy_test.cc fetcher_choice_test.cc gap_fill_test.cc
   DEPS broker_replication sim_disk sim_world)
 
 # The loop with seeded defects, for its own tests.

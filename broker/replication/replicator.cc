@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/hosting/partition_table.h"
+#include "broker/node/reactor_roles.h"
 #include "common/meta/peer_listener.h"
 
 namespace broker {
@@ -12,20 +13,10 @@ Replicator::Replicator(Node& node, base::Random random, Options options)
 
 Replicator::~Replicator() = default;
 
-Replicator::LoopId Replicator::loop_of(base::BrokerId leader, const FollowKey& key) const {
-  const std::uint64_t mixed =
-      (key.topic_id.low ^ key.topic_id.high) + static_cast<std::uint64_t>(key.partition);
-  return {leader, static_cast<std::size_t>(mixed % std::max<std::size_t>(1, options_.fetchers))};
-}
-
 Replicator::Loop& Replicator::loop(const LoopId& id) {
   Loop& out = loops_[id];
   if (out.loop != nullptr) return out;
-  // Neighbours of a leader go to different reactors, as do the loops of one leader.
-  const auto place =
-      static_cast<std::uint32_t>(id.first.value()) * static_cast<std::uint32_t>(options_.fetchers) +
-      static_cast<std::uint32_t>(id.second);
-  Reactor& reactor = node_.reactor_for(place);
+  Reactor& reactor = node_.reactor_for(static_cast<std::uint32_t>(loops_.size()));
   FetchLoop::Options options = options_.fetch;
   options.leader = id.first;
   out.executor = &reactor.executor;
@@ -39,7 +30,11 @@ Replicator::Loop& Replicator::loop(const LoopId& id) {
 void Replicator::on_change(const meta::Image& after, const meta::Delta& delta) {
   if (stopped_) return;
   std::map<LoopId, Orders> orders;
-  for (const auto& [id, topic] : delta.topics) look_at(topic, id, orders);
+  const std::size_t fetcher_count =
+      options_.fetchers > 0
+          ? options_.fetchers
+          : default_fetchers_per_leader(node_.reactors.size(), after.brokers().size());
+  for (const auto& [id, topic] : delta.topics) look_at(topic, id, fetcher_count, orders);
   for (auto& [id, ordered] : orders) {
     Loop& each = loop(id);
     tell_leader(id, each, after);
@@ -52,7 +47,7 @@ void Replicator::on_change(const meta::Image& after, const meta::Delta& delta) {
   for (auto& [id, each] : loops_) tell_leader(id, each, after);
 }
 
-void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id,
+void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id, std::size_t fetcher_count,
                          std::map<LoopId, Orders>& orders) {
   if (topic.after == nullptr) {
     for (auto at = where_.lower_bound({id, 0}); at != where_.end() && at->first.topic_id == id;) {
@@ -60,7 +55,7 @@ void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id,
       ++at;
       leave(key, orders);
     }
-    return;
+    return choice_.forget(id, 0, INT32_MAX);
   }
   const auto table = node_.partitions->snapshot();
   for (const std::int32_t index : topic.partitions) {
@@ -68,12 +63,13 @@ void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id,
     const meta::Partition& now = topic.after->partitions[static_cast<std::size_t>(index)];
     const auto partition = table->find(id, index);
     const bool ours = std::ranges::find(now.replicas, node_.broker_id) != now.replicas.end();
+    if (!ours) choice_.forget(id, index, index + 1);
     if (!ours || partition == nullptr || now.leader == meta::kNoBroker ||
         now.leader == node_.broker_id) {
       leave(key, orders);
       continue;
     }
-    const LoopId to = loop_of(now.leader, key);
+    const LoopId to{now.leader, choice_.of(id, index, now.leader, fetcher_count)};
     const auto from = where_.find(key);
     if (from != where_.end() && from->second != to) leave(key, orders);
     const bool is_new = !where_.contains(key);
@@ -84,10 +80,7 @@ void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id,
             now.leader_epoch) {
       continue;
     }
-    if (is_new) {
-      where_[key] = to;
-      ++loop(to).partitions;
-    }
+    where_[key] = to;
     orders[to].assign.push_back({key, options_.follower_of(partition)});
   }
 }
@@ -96,7 +89,6 @@ void Replicator::leave(const FollowKey& key, std::map<LoopId, Orders>& orders) {
   const auto at = where_.find(key);
   if (at == where_.end()) return;
   orders[at->second].remove.push_back(key);
-  --loops_.at(at->second).partitions;
   where_.erase(at);
 }
 

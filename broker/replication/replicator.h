@@ -13,6 +13,7 @@
 
 #include "broker/node/node.h"
 #include "broker/replication/fetch_loop.h"
+#include "broker/replication/fetcher_choice.h"
 #include "common/base/random.h"
 #include "common/meta/delta.h"
 #include "common/meta/image.h"
@@ -22,7 +23,7 @@ namespace broker {
 class Replicator {
  public:
   struct Options {
-    std::size_t fetchers = 1;  // loops for each leader
+    std::size_t fetchers = 0;  // The loops for each leader, or 0 for default_fetchers_per_leader().
     FetchLoop::Options fetch;  // `leader` is filled in
     std::function<std::shared_ptr<Follower>(std::shared_ptr<Partition>)> follower_of;
   };
@@ -48,7 +49,6 @@ class Replicator {
   struct Loop {
     std::shared_ptr<FetchLoop> loop;
     io::Executor* executor = nullptr;
-    std::size_t partitions = 0;
     base::BrokerEpoch leader_epoch{-1};  // of the leader's registration, as told to the loop
     std::optional<io::Address> address;  // as told to the loop
   };
@@ -57,15 +57,16 @@ class Replicator {
     std::vector<FetchLoop::Assignment> assign;
     std::vector<FollowKey> remove;
   };
-  void look_at(const meta::TopicDelta& topic, base::Uuid id, std::map<LoopId, Orders>& orders);
+  void look_at(const meta::TopicDelta& topic, base::Uuid id, std::size_t fetcher_count,
+               std::map<LoopId, Orders>& orders);
   void leave(const FollowKey& key, std::map<LoopId, Orders>& orders);
   Loop& loop(const LoopId& id);
   void tell_leader(const LoopId& id, Loop& loop, const meta::Image& image);
-  LoopId loop_of(base::BrokerId leader, const FollowKey& key) const;
 
   Node& node_;
   base::Random random_;
   const Options options_;
+  FetcherChoice choice_;
   std::map<LoopId, Loop> loops_;
   std::map<FollowKey, LoopId> where_;
   bool stopped_ = false;

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/node/reactor_roles.h"
 #include "common/config/memory_defaults.h"
 #include "common/host/reactor/socket_address.h"
 
@@ -84,8 +85,8 @@ void Listening::open(Broker& broker, const std::vector<host::TlsOffer>& offers) 
 
 void Listening::hand_over(std::size_t listener, int socket) {
   limit_buffers(socket, config_.given);
-  std::size_t least = 0;
-  for (std::size_t i = 1; i < pool_.size(); ++i) {
+  std::size_t least = first_serving_reactor(pool_.size());
+  for (std::size_t i = least + 1; i < pool_.size(); ++i) {
     if (assigned(i) < assigned(least)) least = i;
   }
   ++handed_[least];

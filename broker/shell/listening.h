@@ -1,6 +1,6 @@
 // The Kafka listeners of a broker process: binds them all before anything else, so that a taken
-// port is said at once, and gives each new connection to the reactor that has the fewest. Sockets
-// that come before open() wait. Lives on reactor 0 of the pool, but for bind().
+// port is said at once, and gives each new connection to the serving reactor that has the fewest.
+// Sockets that come before open() wait. Lives on reactor 0 of the pool, but for bind().
 #pragma once
 
 #include <cstdint>

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/node/reactor_roles.h"
 #include "broker/shell/bucket_access.h"
 #include "broker/shell/security/source_credentials.h"
 #include "broker/tier/backup/backups.h"
@@ -44,8 +45,9 @@ host::ReactorPool::Options pool_options(const config::BrokerConfig& config, base
   options.reactor.diag = &diag;
   options.blocking.diag = &diag;
   options.reactor.backlog = config.socket_listen_backlog_size;
-  // Each reactor gets an equal share, and a new connection goes to the reactor that has the fewest.
-  options.reactor.connections_max = host::share_descriptors().connections / options.reactors + 1;
+  // Each serving reactor gets an equal share, and a new connection goes to the one with the fewest.
+  options.reactor.connections_max =
+      host::share_descriptors().connections / serving_reactor_count(options.reactors) + 1;
   options.reactor.frame_bytes_max = static_cast<std::size_t>(config.socket_request_max_bytes) + 4;
   // Sessions count their input against moldau.inflight.max.bytes, which closes the connections that
   // hold it. A second limit would close whichever connection needs memory next, such as a

@@ -176,11 +176,13 @@ constexpr Def kDefs[] = {
                       "default shrinks with moldau.memory.bytes."},
     {.name = "num.replica.fetchers",
      .type = Type::kInt,
-     .default_value = "1",
-     .allowed = {.min = 1, .max = 64},
+     .default_value = "0",
+     .allowed = {.min = 0, .max = 64},
      .importance = Importance::kHigh,
      .store = to<&BrokerConfig::num_replica_fetchers>,
-     .documentation = "The number of connections that a follower uses to fetch from each leader."},
+     .documentation = "The number of connections that a follower uses to fetch from each leader. 0 "
+                      "divides all but one of moldau.reactors among the other brokers, with at "
+                      "least one connection to each."},
     {.name = "replica.alter.log.dirs.io.max.bytes.per.second",
      .type = Type::kLong,
      .default_value = "9223372036854775807",
