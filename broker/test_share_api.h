@@ -60,19 +60,20 @@ class ShareApi : public NodeTest {
 
   void restart() { start({{"share.coordinator.state.topic.num.partitions", {"1"}}}); }
 
-  share_state::Result ask_coordinator(share_state::Request request) {
+  share_state::Result ask_coordinator(share_state::Request request, std::int32_t partition = 0) {
     Node& broker = node.broker()->node();
     std::optional<share_state::Result> result;
-    request.key = {"g", topic, 0};
+    request.key = {"g", topic, partition};
     broker.share_state->call(broker.reactors[0]->executor, std::move(request),
                              [&](share_state::Result got) { result = std::move(got); });
     EXPECT_TRUE(world.run_until([&] { return result.has_value(); }, 60s));
     EXPECT_EQ(result->error.code, ErrorCode::kNone) << result->error.message;
     return *result;
   }
-  void reset_to(std::optional<base::Offset> start) {
+  void reset_to(std::optional<base::Offset> start, std::int32_t partition = 0) {
     ask_coordinator({.operation = share_state::Operation::kInitialize,
-                     .state = {.state_epoch = ++state_epoch, .start = start}});
+                     .state = {.state_epoch = ++state_epoch, .start = start}},
+                    partition);
   }
 
   void configure(const std::string& key, const std::string& value, const std::string& name = "g",
@@ -101,10 +102,12 @@ class ShareApi : public NodeTest {
     for (int i = 0; i < count; ++i) builder.add(timestamp, std::nullopt, base::Bytes(100));
     produce(builder.build());
   }
-  void produce(const base::Bytes& batch) {
+  void produce(const base::Bytes& batch, const std::string& name = "t",
+               std::int32_t partition = 0) {
     wire::ProduceRequest request{.acks = -1, .timeout_ms = 10'000};
-    request.topic_data.push_back({.name = "t"});
-    request.topic_data[0].partition_data.push_back({.records = wire::Records::of(batch)});
+    request.topic_data.push_back({.name = name});
+    request.topic_data[0].partition_data.push_back(
+        {.index = partition, .records = wire::Records::of(batch)});
     const auto response = call<wire::ProduceResponse>(request, 9);
     EXPECT_EQ(response.responses.at(0).partition_responses.at(0).error_code, ErrorCode::kNone);
   }
@@ -115,19 +118,27 @@ class ShareApi : public NodeTest {
     return client;
   }
 
+  // The response's records refer to `frame`.
+  template <class Response>
+  Response response_at(const Client& client, std::int16_t version, base::Bytes& frame) {
+    for (const auto& piece : std::exchange(client->received, {})) {
+      frame.insert(frame.end(), piece.begin(), piece.end());
+    }
+    Response response;
+    if (frame.empty()) return response;
+    wire::Reader in(base::BytesView(frame).subspan(wire::kFrameSizeBytes));
+    wire::decode_response_header(in, Response::kApiKey, version);
+    EXPECT_TRUE(response.decode(in, version)) << in.error();
+    return response;
+  }
+
   // Gives "0-4x1" for offsets 0 to 4 in their first delivery, or the name of the error. The batches
   // must be whole, and reach from the first acquired record to the last.
   template <class Response>
   std::string records_at(const Client& client, std::int16_t version) {
     if (!is_answered(client, 120s)) return "no response";
     base::Bytes frame;
-    for (const auto& piece : std::exchange(client->received, {})) {
-      frame.insert(frame.end(), piece.begin(), piece.end());
-    }
-    wire::Reader in(base::BytesView(frame).subspan(wire::kFrameSizeBytes));
-    wire::decode_response_header(in, Response::kApiKey, version);
-    Response response;
-    EXPECT_TRUE(response.decode(in, version)) << in.error();
+    const auto response = response_at<Response>(client, version, frame);
     if (response.error_code != ErrorCode::kNone) return std::string(name(response.error_code));
     if (response.responses.empty()) return "";
     const auto& data = response.responses.at(0).partitions.at(0);

@@ -10,6 +10,7 @@ namespace broker::share {
 namespace {
 
 using wire::ErrorCode;
+using Phase = JointReading::Phase;
 using Reading = Request::Reading;
 
 // A request whose acquisition could not be stored starts over, so that a reset of the offsets or a
@@ -19,8 +20,8 @@ constexpr std::chrono::milliseconds kHoldersWaitMin{1};
 
 }  // namespace
 
-void Operation::start(Setting setting, Done done) {
-  done_ = std::move(done);
+void Operation::start(Setting setting, io::Executor::Work on_finished) {
+  on_finished_ = std::move(on_finished);
   lock_duration_ = setting.lock_duration;
   rotation_ = setting.rotation;
   deadline_ = home_.now() + request_.wait_max;
@@ -47,13 +48,8 @@ void Operation::start(Setting setting, Done done) {
   advance();
 }
 
-void Operation::cancel() {
-  is_cancelled_ = true;
-  advance();
-}
-
 bool Operation::is_abandoned() const {
-  return is_cancelled_ || (request_.holder != nullptr && request_.holder->has_ended);
+  return whole_->is_cancelled() || (request_.holder != nullptr && request_.holder->has_ended);
 }
 
 // Every partition of a request has events, so only those that may end the wait get a pass over all.
@@ -78,16 +74,20 @@ Terms Operation::terms_at(const SharePartition& share) const {
 }
 
 void Operation::advance() {
-  if (done_ == nullptr) return;
+  if (on_finished_ == nullptr) return;
   const auto self = shared_from_this();
   for (std::size_t i = 0; i < slots_.size() && unacknowledged_count_ > 0; ++i) acknowledge(i);
   if (has_acquired_ && write_count_ == 0 && !drop_void_records()) {
     has_acquired_ = false;
-    is_reading_ = attempts_ < kAcquireAttemptsMax;
+    const bool may_read =
+        whole_->with_reading([&](JointReading& joint) { return joint.give_back(part_); });
+    is_reading_ = may_read && !is_settled_ && attempts_ < kAcquireAttemptsMax;
   }
   if (is_reading_ && (is_abandoned() || read())) is_reading_ = false;
   update_waits();
-  if (!is_reading_ && unacknowledged_count_ == 0 && write_count_ == 0) finish();
+  if (is_reading_ || unacknowledged_count_ > 0 || write_count_ > 0) return;
+  if (!std::exchange(is_settled_, true)) whole_->settle(part_);
+  if (!has_acquired_ || whole_->is_settled()) finish();
 }
 
 void Operation::acknowledge(std::size_t index) {
@@ -129,13 +129,17 @@ void Operation::await_write(std::size_t index, bool is_acknowledgement) {
 }
 
 bool Operation::read() {
-  bool must_end = false;
+  const Phase phase = whole_->with_reading([](JointReading& joint) { return joint.phase(); });
+  bool must_end = phase == Phase::kOver;
   for (std::size_t i = 0; i < slots_.size(); ++i) must_end = look_at(i) || must_end;
-  bool is_due = must_end || home_.now() >= deadline_;
+  bool is_due = must_end || phase == Phase::kDue || home_.now() >= deadline_;
   if (request_.reading != Reading::kDescribe &&
       (is_due || request_.bytes_min <= 1 || has_enough_bytes()) && take_records())
     return true;
-  if (must_end) return true;
+  if (must_end) {
+    whole_->reach(part_, Phase::kOver);
+    return true;
+  }
   bool reads_any = false;
   busy_count_ = 0;
   for (Slot& slot : slots_) {
@@ -145,6 +149,7 @@ bool Operation::read() {
     is_due = is_due || item.read_error.code != ErrorCode::kNone;
     if (!note_look(slot)) ++busy_count_;
   }
+  if (is_due && reads_any) whole_->reach(part_, Phase::kDue);
   return busy_count_ == 0 && (is_due || !reads_any);
 }
 
@@ -166,13 +171,6 @@ bool Operation::note_look(Slot& slot) const {
   return slot.has_looked;
 }
 
-Allowance Operation::whole_allowance() const {
-  return {.records = request_.reading == Reading::kAwait ? 1 : request_.records_max,
-          .bytes = request_.bytes_max,
-          .is_strict = request_.is_strict,
-          .range_records = request_.range_records};
-}
-
 std::optional<LogSource::Found> Operation::find(std::size_t index, const Allowance& allowance) {
   Item& item = request_.items[index];
   SharePartition* share = slots_[index].share.get();
@@ -185,24 +183,46 @@ std::optional<LogSource::Found> Operation::find(std::size_t index, const Allowan
 
 // Waiting is also pointless once the request or a window has no room for more records.
 bool Operation::has_enough_bytes() {
-  Allowance left = whole_allowance();
-  std::int64_t bytes = 0;
+  const Allowance whole = whole_->with_reading([](JointReading& joint) { return joint.whole(); });
+  const auto is_enough = [&](const JointReading::Amount& amount) {
+    return amount.bytes >= request_.bytes_min || amount.records >= whole.records;
+  };
+  Allowance left = whole;
+  JointReading::Amount own;
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     const auto found = find(i, left);
     if (!found) continue;
-    bytes += static_cast<std::int64_t>(found->batches.length);
+    own.bytes += static_cast<std::int64_t>(found->batches.length);
+    own.records += found->record_count;
     left.records -= found->record_count;
-    if (bytes >= request_.bytes_min || left.records <= 0 || found->is_cut) return true;
+    if (is_enough(own) || found->is_cut) return true;
   }
-  return false;
+  return is_enough(
+      whole_->with_reading([&](JointReading& joint) { return joint.report(part_, own); }));
+}
+
+// The lock is not held while the log is read, so another part may take the room meanwhile.
+std::optional<LogSource::Found> Operation::reserve(std::size_t index) {
+  if (slots_[index].share == nullptr || !slots_[index].share->may_offer()) return std::nullopt;
+  while (true) {
+    const Allowance left = whole_->with_reading([](JointReading& joint) { return joint.left(); });
+    if (left.records == 0) return std::nullopt;
+    auto found = find(index, left);
+    if (!found || request_.reading == Reading::kAwait) return found;
+    const JointReading::Amount amount{found->record_count,
+                                      static_cast<std::int64_t>(found->batches.length)};
+    const auto take = [&](JointReading& joint) {
+      return joint.take(part_, left, amount, found->is_isolated);
+    };
+    if (whole_->with_reading(take)) return found;
+  }
 }
 
 bool Operation::take_records(std::optional<std::size_t> first) {
-  Allowance left = whole_allowance();
   bool has_any = false;
   for (std::size_t step = 0; step < slots_.size(); ++step) {
     const std::size_t index = (first.value_or(rotation_) + step) % slots_.size();
-    auto found = find(index, left);
+    auto found = reserve(index);
     if (!found && index == first) break;
     if (!found) continue;
     has_any = true;
@@ -218,11 +238,8 @@ bool Operation::take_records(std::optional<std::size_t> first) {
     item.records = std::move(found->records);
     if (!MUTANT("share-delivers-before-write")) await_write(index, false);
     if (!std::exchange(has_acquired_, true)) ++attempts_;
-    left.is_first = false;
-    left.records -= found->record_count;
-    left.bytes -= static_cast<std::int64_t>(found->batches.length);
-    if (left.records <= 0 || left.bytes <= 0 || found->is_isolated) break;
   }
+  if (has_any) whole_->reach(part_, Phase::kOver);
   return has_any;
 }
 
@@ -303,7 +320,7 @@ void Operation::finish() {
       share->partition()->traffic.note_fetched(item.records_size());
       share->schedule();
     } else if (request_.reading == Reading::kDescribe && state.is_loaded()) {
-      item.description = std::make_unique<Description>(share->describe(request_.omits_ranges));
+      item.description = std::make_shared<Description>(share->describe(request_.omits_ranges));
       item.read_error = share->download_problem();
     } else if (item.read_error.code == ErrorCode::kNone) {
       item.read_error = state.problem();
@@ -314,10 +331,11 @@ void Operation::finish() {
     }
   }
   slots_.clear();
-  std::exchange(done_, nullptr)(
-      {.items = std::move(request_.items),
-       .lock_duration_ms = static_cast<std::int32_t>(
-           std::chrono::duration_cast<std::chrono::milliseconds>(lock_duration_).count())});
+  std::exchange(on_finished_, nullptr)();
+  whole_->finish(
+      part_, {.items = std::move(request_.items),
+              .lock_duration_ms = static_cast<std::int32_t>(
+                  std::chrono::duration_cast<std::chrono::milliseconds>(lock_duration_).count())});
 }
 
 }  // namespace broker::share

@@ -1,6 +1,6 @@
-// One request to share partitions, from its arrival at the group's reactor to its answer. It
-// applies the acknowledgements, waits for records and acquires them, waits until all of that is
-// stored, and only then starts the locks. The group's reactor owns it.
+// The part of a request whose share partitions are on one reactor, which owns it. It applies the
+// acknowledgements, waits for records and acquires them, waits until all parts have stored their
+// changes, and only then starts the locks.
 #pragma once
 
 #include <cstddef>
@@ -11,6 +11,7 @@
 
 #include "broker/share/request.h"
 #include "broker/share/share_partition.h"
+#include "broker/share/split_request.h"
 #include "common/base/timer_wheel.h"
 #include "common/io/task_scope.h"
 
@@ -26,13 +27,16 @@ class Operation final : public std::enable_shared_from_this<Operation> {
   };
 
   // Any thread may construct it.
-  Operation(io::Executor& home, Request request) : home_(home), request_(std::move(request)) {}
+  Operation(io::Executor& home, Request request, std::shared_ptr<SplitRequest> whole,
+            std::size_t part)
+      : home_(home), request_(std::move(request)), whole_(std::move(whole)), part_(part) {}
 
   const Request& request() const { return request_; }
-  // `done` is called once, perhaps from within this call.
-  void start(Setting setting, Done done);
-  // The caller has gone, so the request stops waiting and its records become available again.
-  void cancel();
+  const std::shared_ptr<SplitRequest>& whole() const { return whole_; }
+  // `on_finished` is called once, perhaps from within this call.
+  void start(Setting setting, io::Executor::Work on_finished);
+  // Takes note of what has happened to the other parts, the caller and the holder.
+  void advance();
 
  private:
   struct Slot final : SharePartition::Waiter {
@@ -48,7 +52,6 @@ class Operation final : public std::enable_shared_from_this<Operation> {
   };
 
   void on_event(std::size_t index);
-  void advance();
   Terms terms_at(const SharePartition& share) const;
   void acknowledge(std::size_t index);
   // These return whether the request has waited long enough for what it reads.
@@ -59,7 +62,8 @@ class Operation final : public std::enable_shared_from_this<Operation> {
   bool take_records(std::optional<std::size_t> first = std::nullopt);
   // Returns whether the slot has now been seen while it was not busy.
   bool note_look(Slot& slot) const;
-  Allowance whole_allowance() const;
+  // Returns records for which the response now has room, which the caller must acquire.
+  std::optional<LogSource::Found> reserve(std::size_t index);
   std::optional<LogSource::Found> find(std::size_t index, const Allowance& allowance);
 
   void await_write(std::size_t index, bool is_acknowledgement);
@@ -73,7 +77,9 @@ class Operation final : public std::enable_shared_from_this<Operation> {
 
   io::Executor& home_;
   Request request_;
-  Done done_;
+  const std::shared_ptr<SplitRequest> whole_;
+  const std::size_t part_;
+  io::Executor::Work on_finished_;
   std::vector<Slot> slots_;
   base::Duration lock_duration_{};
   std::size_t rotation_ = 0;
@@ -85,7 +91,7 @@ class Operation final : public std::enable_shared_from_this<Operation> {
   std::uint32_t attempts_ = 0;
   bool is_reading_ = false;
   bool has_acquired_ = false;
-  bool is_cancelled_ = false;
+  bool is_settled_ = false;  // It only waits for the other parts.
   io::TaskScope scope_;
 };
 

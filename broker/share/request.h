@@ -52,7 +52,7 @@ struct Item {
   base::Bytes excerpt;             // Unless it is empty, it takes the place of `batches`.
   std::int64_t skipped_count = 0;  // The group has just started behind so many offsets.
   bool is_available = false;
-  std::unique_ptr<Description> description;
+  std::shared_ptr<const Description> description;
 
   std::uint64_t records_size() const { return batches.length + excerpt.size(); }
 };

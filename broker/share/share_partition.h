@@ -1,6 +1,6 @@
 // One partition as one share group reads it, at the partition's leader and in one leader epoch. It
 // joins the window, the log and the dead letters, and serves waiting requests in the order of their
-// arrival. It belongs to the reactor of its group.
+// arrival. It belongs to one reactor.
 //
 // Requests change the window directly and then call schedule(). Everything that follows from a
 // change happens in a later turn, so the changes of one wake-up of the reactor share a write.

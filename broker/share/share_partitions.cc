@@ -4,28 +4,72 @@
 #include <iterator>
 #include <utility>
 
+#include "broker/node/reactor_roles.h"
 #include "broker/share/share_reactor.h"
+#include "broker/share/split_request.h"
 #include "common/base/crc32c.h"
 
 namespace broker {
+namespace {
+
+using share::SplitRequest;
+
+std::uint32_t hash_of_name(std::string_view name) {
+  return base::crc32c(std::as_bytes(std::span(name)));
+}
+
+// This is Fibonacci hashing. Unlike a remainder, it also spreads evenly spaced numbers, such as the
+// indexes of one leader's partitions.
+std::size_t scatter(std::uint64_t number, std::size_t count) {
+  return (((number * 0x9E37'79B9'7F4A'7C15) >> 32) * count) >> 32;
+}
+
+// Returns the parts of a request, and removes the homes that have none.
+std::vector<SplitRequest::Part> parts_at(std::vector<share::ShareReactor*>& homes,
+                                         const share::Request& request) {
+  std::vector<SplitRequest::Part> parts(homes.size());
+  for (std::size_t i = 0; i < request.items.size(); ++i) {
+    const share::PartitionId& id = request.items[i].id;
+    parts[scatter(id.topic_id.low + static_cast<std::uint32_t>(id.index), parts.size())]
+        .items.push_back(i);
+  }
+  for (std::size_t i = parts.size(); i-- > 0;) {
+    parts[i].home = &homes[i]->executor();
+    // A session that closes may hold records at every home.
+    if (!parts[i].items.empty() || request.closes_session || parts.size() == 1) continue;
+    parts.erase(parts.begin() + static_cast<std::ptrdiff_t>(i));
+    homes.erase(homes.begin() + static_cast<std::ptrdiff_t>(i));
+  }
+  return parts;
+}
+
+}  // namespace
 
 SharePartitions::SharePartitions(Node& node)
-    : sessions_(static_cast<std::size_t>(std::max(0, node.config.group_share_max_sessions))) {
+    : node_(node),
+      session_totals_{.count_max = static_cast<std::size_t>(
+                          std::max(0, node.config.group_share_max_sessions))} {
   for (const auto& reactor : node.reactors) {
-    reactors_.push_back(std::make_unique<share::ShareReactor>(node, reactor->executor));
+    reactors_.push_back(std::make_unique<share::ShareReactor>(node, *reactor, queue_sums_));
+    session_shards_.emplace_back(session_totals_);
   }
 }
 
 SharePartitions::~SharePartitions() = default;
 
-share::ShareReactor& SharePartitions::home_of(std::string_view group) const {
-  return *reactors_[base::crc32c(std::as_bytes(std::span(group))) % reactors_.size()];
+std::vector<share::ShareReactor*> SharePartitions::homes_of(std::string_view group) const {
+  std::vector<share::ShareReactor*> homes(reactors_per_share_group(reactors_.size()));
+  std::uint32_t index = hash_of_name(group);
+  for (auto& home : homes) home = reactors_[node_.reactor_for(index++).index].get();
+  return homes;
 }
 
 share::SessionPlan SharePartitions::begin_session(const share::SessionRequest& request) {
   share::SessionPlan plan = [&] {
-    base::Lock lock(mutex_);
-    return sessions_.begin(request);
+    const std::uint32_t hash = hash_of_name(request.group) ^ hash_of_name(request.member_id);
+    SessionShard& shard = session_shards_[hash % session_shards_.size()];
+    const base::Lock lock(shard.mutex);
+    return shard.sessions.begin(request);
   }();
   if (plan.replaced != nullptr) release(std::string(request.group), plan.replaced);
   return plan;
@@ -33,38 +77,41 @@ share::SessionPlan SharePartitions::begin_session(const share::SessionRequest& r
 
 void SharePartitions::end_connection(std::uint64_t connection) {
   std::vector<share::Sessions::Ended> ended;
-  {
-    base::Lock lock(mutex_);
-    ended = sessions_.end_connection(connection);
+  for (SessionShard& shard : session_shards_) {
+    const base::Lock lock(shard.mutex);
+    std::ranges::move(shard.sessions.end_connection(connection), std::back_inserter(ended));
   }
-  for (auto& [group, holder] : ended) release(std::move(group), std::move(holder));
+  for (const auto& [group, holder] : ended) release(group, holder);
 }
 
-void SharePartitions::release(std::string group, share::HolderPtr holder) {
-  share::ShareReactor& home = home_of(group);
-  home.executor().post([&home, group = std::move(group), holder = std::move(holder)] {
-    home.release(group, *holder);
-  });
+void SharePartitions::release(const std::string& group, const share::HolderPtr& holder) {
+  for (share::ShareReactor* home : homes_of(group)) {
+    home->executor().post([home, group, holder] { home->release(group, *holder); });
+  }
 }
 
 std::function<void()> SharePartitions::submit(share::Request request, io::Executor& back,
                                               share::Done done) {
-  share::ShareReactor& home = home_of(request.group);
-  auto operation = std::make_shared<share::Operation>(home.executor(), std::move(request));
-  std::function<void()> cancel = [&home, weak = std::weak_ptr(operation)] {
-    home.executor().post([weak] {
-      if (const auto waiting = weak.lock()) waiting->cancel();
-    });
+  std::vector<share::ShareReactor*> homes = homes_of(request.group);
+  std::vector<SplitRequest::Part> parts = parts_at(homes, request);
+  auto operations =
+      SplitRequest::split(std::move(request), std::move(parts), back, std::move(done));
+  std::function<void()> cancel = [weak = std::weak_ptr(operations.front()->whole())] {
+    if (const auto whole = weak.lock()) whole->cancel();
   };
-  share::Done send_back = [&back, done = std::move(done)](share::Answer answer) mutable {
-    back.post([done = std::move(done), answer = std::move(answer)]() mutable {
-      done(std::move(answer));
-    });
-  };
-  home.executor().post(
-      [&home, operation = std::move(operation), send_back = std::move(send_back)]() mutable {
-        home.start(std::move(operation), std::move(send_back));
+  // A random part chooses its records before the others start, so that none starves.
+  const std::size_t first = scatter(
+      static_cast<std::uint64_t>(node_.clock.now().time_since_epoch().count()), homes.size());
+  io::Executor& executor = homes[first]->executor();
+  executor.post([first, homes = std::move(homes), operations = std::move(operations)]() mutable {
+    homes[first]->start(std::move(operations[first]));
+    for (std::size_t i = 0; i < homes.size(); ++i) {
+      if (i == first) continue;
+      homes[i]->executor().post([home = homes[i], operation = std::move(operations[i])]() mutable {
+        home->start(std::move(operation));
       });
+    }
+  });
   return cancel;
 }
 
@@ -74,23 +121,10 @@ void SharePartitions::stop() {
   }
 }
 
-std::size_t SharePartitions::session_count() const {
-  base::Lock lock(mutex_);
-  return sessions_.count();
-}
-
 std::vector<const share::Stats*> SharePartitions::stats() const {
   std::vector<const share::Stats*> all;
   all.reserve(reactors_.size());
   for (const auto& reactor : reactors_) all.push_back(&reactor->stats());
-  return all;
-}
-
-std::vector<share::QueueGauges> SharePartitions::gauges() const {
-  std::vector<share::QueueGauges> all;
-  for (const auto& reactor : reactors_) {
-    std::ranges::move(reactor->gauges(), std::back_inserter(all));
-  }
   return all;
 }
 

@@ -1,10 +1,11 @@
-// The share partitions that this broker leads, and the share sessions of its clients. All share
-// partitions of one group belong to one reactor, so that a request needs no lock on them and moves
-// only once. Broker owns it, and any thread may call it.
+// The share partitions that this broker leads, and the share sessions of its clients. Each share
+// partition belongs to one reactor, so that a request needs no lock on it. Those of one group are
+// on one reactor, or on a few if the broker has many. Broker owns it, and any thread may call it.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -13,33 +14,14 @@
 #include "broker/node/node.h"
 #include "broker/share/core/sessions.h"
 #include "broker/share/core/stats.h"
+#include "broker/share/queue_gauges.h"
 #include "broker/share/request.h"
 #include "common/base/mutex.h"
 
 namespace broker {
 namespace share {
-
 class ShareReactor;
-
-// Sums up the share partitions of one group and topic that are in this broker's memory.
-struct QueueGauges {
-  std::string group;
-  std::string topic;
-  std::int64_t partitions = 0;
-  std::int64_t full_windows = 0;
-  std::int64_t acquired = 0;
-  std::int64_t delayed = 0;
-  std::int64_t archiving = 0;
-  std::int64_t blocked = 0;  // They are Archiving, and the last attempt to copy them failed.
-  std::int64_t oldest_age_ms = 0;
-  std::int64_t unknown_ages = 0;  // So many partitions have a backlog whose age is unknown.
-  // These are the counters of Dropped, which outlast the share partitions.
-  std::int64_t exhausted = 0;
-  std::int64_t rejected = 0;
-  std::int64_t removed = 0;
-};
-
-}  // namespace share
+}
 
 class SharePartitions {
  public:
@@ -59,19 +41,29 @@ class SharePartitions {
   std::function<void()> submit(share::Request request, io::Executor& back, share::Done done);
   void stop();
 
-  std::size_t session_count() const;
+  std::size_t session_count() const { return session_totals_.count; }
   std::vector<const share::Stats*> stats() const;
   // They are at most a second old.
-  std::vector<share::QueueGauges> gauges() const;
+  std::vector<share::QueueGauges> gauges() const { return queue_sums_.all(node_.clock.now()); }
 
  private:
-  share::ShareReactor& home_of(std::string_view group) const;
-  void release(std::string group, share::HolderPtr holder);
+  // The member's ID selects one of these, so that reactors rarely wait for each other.
+  struct SessionShard {
+    explicit SessionShard(share::Sessions::Totals& totals) : sessions(totals) {}
 
+    base::Mutex mutex;
+    share::Sessions sessions MOLDAU_GUARDED_BY(mutex);
+  };
+
+  std::vector<share::ShareReactor*> homes_of(std::string_view group) const;
+  void release(const std::string& group, const share::HolderPtr& holder);
+
+  Node& node_;
+  share::QueueSums queue_sums_;
   std::vector<std::unique_ptr<share::ShareReactor>> reactors_;
   std::atomic<std::uint64_t> last_connection_{0};
-  mutable base::Mutex mutex_;
-  share::Sessions sessions_ MOLDAU_GUARDED_BY(mutex_);
+  share::Sessions::Totals session_totals_;
+  std::deque<SessionShard> session_shards_;
 };
 
 }  // namespace broker

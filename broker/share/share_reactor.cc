@@ -34,19 +34,16 @@ void add_to_gauges(std::map<std::string, QueueGauges>& by_topic, SharePartition&
 
 }  // namespace
 
-ShareReactor::ShareReactor(Node& node, io::Executor& executor)
+ShareReactor::ShareReactor(Node& node, Reactor& reactor, QueueSums& queue_sums)
     : node_(node),
-      executor_(executor),
+      executor_(reactor.executor),
+      index_(reactor.index),
+      queue_sums_(queue_sums),
       cache_(config::scaled_to_memory(node.config.given, limits::kBatchCacheBytesMax) /
              node.reactors.size()),
       sweep_timer_([this] { sweep(); }) {}
 
-std::vector<QueueGauges> ShareReactor::gauges() const {
-  const auto latest = gauges_.load();
-  return latest ? *latest : std::vector<QueueGauges>();
-}
-
-void ShareReactor::start(std::shared_ptr<Operation> operation, Done done) {
+void ShareReactor::start(std::shared_ptr<Operation> operation) {
   const Request& request = operation->request();
   Group& group = groups_[request.group];
   configure(request.group, group, node_.image());
@@ -66,11 +63,7 @@ void ShareReactor::start(std::shared_ptr<Operation> operation, Done done) {
                                                 : nullptr);
   }
   const auto place = group.operations.insert(group.operations.end(), operation);
-  operation->start(std::move(setting),
-                   [&group, place, done = std::move(done)](Answer answer) mutable {
-                     group.operations.erase(place);
-                     done(std::move(answer));
-                   });
+  operation->start(std::move(setting), [&group, place] { group.operations.erase(place); });
   if (request.closes_session) release(request.group, *request.holder);
 }
 
@@ -102,8 +95,9 @@ std::shared_ptr<SharePartition> ShareReactor::find_or_open(const std::string& na
     share->refresh();
     if (!share->state().is_closed()) return share;
   }
-  share = std::make_shared<SharePartition>(node_, executor_, stats_, cache_,
-                                           group.queues[item.partition->topic()].dropped, name,
+  std::shared_ptr<Dropped>& dropped = group.dropped[item.partition->topic()];
+  if (dropped == nullptr) dropped = std::make_shared<Dropped>();
+  share = std::make_shared<SharePartition>(node_, executor_, stats_, cache_, dropped, name,
                                            item.partition, group.config);
   if (is_stopped_) share->close();
   share->refresh();
@@ -122,7 +116,7 @@ void ShareReactor::release(const std::string& name, const Holder& holder) {
   }
   for (auto next = group.operations.begin(); next != group.operations.end();) {
     Operation& operation = **next++;
-    if (operation.request().holder.get() == &holder) operation.cancel();
+    if (operation.request().holder.get() == &holder) operation.advance();
   }
 }
 
@@ -140,7 +134,7 @@ void ShareReactor::sweep() {
       add_to_gauges(by_topic, *entry.second, now_ms);
       return false;
     });
-    sweep_queues(name, group, by_topic);
+    take_dropped(name, group, by_topic);
     for (auto& [topic, each] : by_topic) {
       each.group = name;
       each.topic = topic;
@@ -148,38 +142,27 @@ void ShareReactor::sweep() {
     }
   }
   std::erase_if(groups_, [](const auto& entry) {
-    return entry.second.queues.empty() && entry.second.operations.empty();
+    return entry.second.dropped.empty() && entry.second.operations.empty();
   });
   if (!groups_.empty() || !cache_.is_empty())
     executor_.timers().set(sweep_timer_, executor_.now() + kSweepEvery);
-  gauges_.store(std::make_shared<const std::vector<QueueGauges>>(std::move(gauges)));
+  queue_sums_.publish(index_, std::move(gauges), executor_.now());
 }
 
-void ShareReactor::sweep_queues(const std::string& name, Group& group,
+void ShareReactor::take_dropped(const std::string& name, Group& group,
                                 std::map<std::string, QueueGauges>& by_topic) {
-  const base::Instant now = executor_.now();
-  for (auto& [topic, queue] : group.queues) {
-    const Dropped& dropped = *queue.dropped;
+  for (const auto& [topic, counts] : group.dropped) {
+    const Dropped dropped = std::exchange(*counts, {});
     if (dropped == Dropped()) continue;
-    if (by_topic.contains(topic) || queue.kept_until == base::Instant())
-      queue.kept_until = now + limits::kDroppedKeptFor;
-    QueueGauges& gauges = by_topic[topic];
-    gauges.exhausted = dropped.exhausted;
-    gauges.rejected = dropped.rejected;
-    gauges.removed = dropped.removed;
-    const std::int64_t count =
-        dropped.removed - std::exchange(queue.logged_removed, dropped.removed);
-    if (count == 0) continue;
+    by_topic[topic].add(
+        {.exhausted = dropped.exhausted, .rejected = dropped.rejected, .removed = dropped.removed});
+    if (dropped.removed == 0) continue;
     node_.diag.warn(
         "share",
         "retention or DeleteRecords has removed records that a share group had not finished",
-        {{"group", name}, {"topic", topic}, {"offsets", std::to_string(count)}});
+        {{"group", name}, {"topic", topic}, {"offsets", std::to_string(dropped.removed)}});
   }
-  std::erase_if(group.queues, [&](const auto& entry) {
-    if (entry.second.dropped.use_count() > 1 || entry.second.kept_until > now) return false;
-    by_topic.erase(entry.first);
-    return true;
-  });
+  std::erase_if(group.dropped, [](const auto& entry) { return entry.second.use_count() == 1; });
 }
 
 void ShareReactor::stop() {

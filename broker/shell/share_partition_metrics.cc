@@ -32,14 +32,7 @@ std::vector<QueueGauges> with_bounded_labels(std::vector<QueueGauges> queues) {
   });
   QueueGauges rest;
   for (; queues.size() > share::limits::kLabeledQueuesMax; queues.pop_back()) {
-    rest.oldest_age_ms = std::max(rest.oldest_age_ms, queues.back().oldest_age_ms);
-    for (const auto field :
-         {&QueueGauges::partitions, &QueueGauges::full_windows, &QueueGauges::acquired,
-          &QueueGauges::delayed, &QueueGauges::archiving, &QueueGauges::blocked,
-          &QueueGauges::unknown_ages, &QueueGauges::exhausted, &QueueGauges::rejected,
-          &QueueGauges::removed}) {
-      rest.*field += queues.back().*field;
-    }
+    rest.add(queues.back());
   }
   queues.push_back(rest);
   return queues;

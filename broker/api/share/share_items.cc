@@ -15,7 +15,7 @@ namespace {
 
 using wire::ErrorCode;
 
-// This estimates what the group's reactor keeps for each partition of a waiting request.
+// This estimates what the reactors keep for each partition of a waiting request.
 constexpr std::size_t kShareItemBytes = 1 << 10;
 
 ErrorCode find_share_partition(const TopicPartitions& topic, share::Item& item) {

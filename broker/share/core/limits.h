@@ -43,7 +43,7 @@ inline constexpr std::size_t kBatchCacheBytesMax = 64 << 20;
 inline constexpr std::uint64_t kUnusedBytesMax = 256 << 10;
 
 // The partitions of all share sessions together. A request that adds more gets
-// SHARE_SESSION_LIMIT_REACHED.
+// SHARE_SESSION_LIMIT_REACHED. Simultaneous requests may each exceed it by what they add.
 inline constexpr std::size_t kSessionPartitionsMax = 1'000'000;
 
 // Kafka's bound. A longer member ID gets INVALID_REQUEST.

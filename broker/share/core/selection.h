@@ -37,6 +37,8 @@ struct Allowance {
   std::int64_t range_records = 0;
   // The response has no records yet. It takes its first batch even if that exceeds `bytes`.
   bool is_first = true;
+
+  friend bool operator==(const Allowance&, const Allowance&) = default;
 };
 
 class Selection {

@@ -42,7 +42,7 @@ SessionPlan Sessions::begin(const SessionRequest& request) {
                            "The share session expects epoch " + std::to_string(session.next_epoch) +
                                ", but the request has " + std::to_string(request.epoch) + ".");
   }
-  if (partition_count_ + request.added.size() > limits::kSessionPartitionsMax) {
+  if (totals_.partition_count + request.added.size() > limits::kSessionPartitionsMax) {
     const auto is_new = [&](const PartitionId& id) { return !session.partitions.contains(id); };
     if (std::ranges::any_of(request.added, is_new)) return too_many_partitions();
   }
@@ -60,14 +60,16 @@ SessionPlan Sessions::open(const Key& key, const SessionRequest& request) {
     return refused_session(ErrorCode::kInvalidRequest,
                            "A request that opens a share session cannot acknowledge records.");
   }
-  const auto earlier = sessions_.find(key);
-  if (earlier == sessions_.end() && sessions_.size() >= count_max_) {
-    return refused_session(ErrorCode::kShareSessionLimitReached,
-                           "This broker has " + std::to_string(sessions_.size()) +
-                               " share sessions, which is group.share.max.share.sessions.");
-  }
-  if (partition_count_ + request.added.size() > limits::kSessionPartitionsMax) {
+  if (totals_.partition_count + request.added.size() > limits::kSessionPartitionsMax) {
     return too_many_partitions();
+  }
+  const auto earlier = sessions_.find(key);
+  // It is counted first, so that two tables cannot both take the last place.
+  if (totals_.count++ >= totals_.count_max && earlier == sessions_.end()) {
+    --totals_.count;
+    return refused_session(ErrorCode::kShareSessionLimitReached,
+                           "This broker has " + std::to_string(totals_.count_max) +
+                               " share sessions, which is group.share.max.share.sessions.");
   }
   SessionPlan plan;
   if (earlier != sessions_.end()) {
@@ -80,7 +82,7 @@ SessionPlan Sessions::open(const Key& key, const SessionRequest& request) {
   }
   if (plan.holder == nullptr) {
     const auto holder = std::make_shared<Holder>();
-    holder->session = ++last_number_;
+    holder->session = ++totals_.last_number;
     holder->member_id = request.member_id;
     holder->client_id = request.client_id.substr(0, limits::kClientIdBytesMax);
     holder->client_host = request.client_host;
@@ -95,7 +97,7 @@ SessionPlan Sessions::open(const Key& key, const SessionRequest& request) {
 }
 
 void Sessions::update(Session& session, const SessionRequest& request, SessionPlan& plan) {
-  partition_count_ -= session.partitions.size();
+  const std::size_t count_before = session.partitions.size();
   std::set<PartitionId> added;
   for (const PartitionId& id : request.added) {
     if (session.partitions.insert(id).second) added.insert(id);
@@ -103,7 +105,10 @@ void Sessions::update(Session& session, const SessionRequest& request, SessionPl
   if (request.epoch != SessionRequest::kOpen) {
     for (const PartitionId& id : request.forgotten) session.partitions.erase(id);
   }
-  partition_count_ += session.partitions.size();
+  // Most requests change nothing, and then write nothing that other threads read.
+  if (session.partitions.size() != count_before) {
+    totals_.partition_count += session.partitions.size() - count_before;
+  }
   plan.partitions.reserve(session.partitions.size());
   for (const PartitionId& id : session.partitions) {
     plan.partitions.push_back({id, added.contains(id)});
@@ -126,7 +131,8 @@ void Sessions::erase(Table::iterator session) {
   auto entry = by_connection_.lower_bound(session->second.connection);
   while (entry->second != session) ++entry;
   by_connection_.erase(entry);
-  partition_count_ -= session->second.partitions.size();
+  totals_.partition_count -= session->second.partitions.size();
+  --totals_.count;
   sessions_.erase(session);
 }
 

@@ -3,6 +3,7 @@
 // the records of every holder that ends.
 #pragma once
 
+#include <atomic>
 #include <compare>
 #include <cstdint>
 #include <map>
@@ -60,12 +61,19 @@ class Sessions {
     HolderPtr holder;
   };
 
-  explicit Sessions(std::size_t count_max) : count_max_(count_max) {}
+  // A broker divides its sessions among several tables, which share this from different threads.
+  struct Totals {
+    const std::size_t count_max;
+    std::atomic<std::size_t> count{0};
+    std::atomic<std::size_t> partition_count{0};
+    std::atomic<std::uint64_t> last_number{0};
+  };
+
+  explicit Sessions(Totals& totals) : totals_(totals) {}
 
   // Checks the request's epoch, and opens, continues or closes its session.
   SessionPlan begin(const SessionRequest& request);
   std::vector<Ended> end_connection(std::uint64_t connection);
-  std::size_t count() const { return sessions_.size(); }
 
  private:
   using Key = std::pair<std::string, std::string>;  // It has the group and the member ID.
@@ -81,11 +89,9 @@ class Sessions {
   void update(Session& session, const SessionRequest& request, SessionPlan& plan);
   void erase(Table::iterator session);
 
-  const std::size_t count_max_;
+  Totals& totals_;
   Table sessions_;
   std::multimap<std::uint64_t, Table::iterator> by_connection_;
-  std::size_t partition_count_ = 0;
-  std::uint64_t last_number_ = 0;
 };
 
 }  // namespace broker::share

@@ -19,7 +19,8 @@ SessionRequest fetch_in(std::int32_t epoch, std::string_view member = "m",
 // Goal: epochs are checked as in Kafka, and a refused request changes nothing. Method: a table of
 // consecutive requests.
 TEST(ShareSessions, FollowTheirEpochs) {
-  Sessions sessions(10);
+  Sessions::Totals totals{.count_max = 10};
+  Sessions sessions(totals);
   const std::tuple<std::int32_t, bool, ErrorCode> steps[] = {
       {1, true, ErrorCode::kShareSessionNotFound},
       {-1, false, ErrorCode::kShareSessionNotFound},
@@ -44,7 +45,8 @@ TEST(ShareSessions, FollowTheirEpochs) {
 
 // Goal: a session remembers its partitions until they are forgotten.
 TEST(ShareSessions, RememberPartitions) {
-  Sessions sessions(10);
+  Sessions::Totals totals{.count_max = 10};
+  Sessions sessions(totals);
   SessionRequest request = fetch_in(0);
   request.added = {{{1, 1}, 0}, {{1, 1}, 1}};
   sessions.begin(request);
@@ -60,7 +62,8 @@ TEST(ShareSessions, RememberPartitions) {
 // Goal: a holder lasts as long as its connection, and the old connection of a member that has
 // reconnected no longer ends its session.
 TEST(ShareSessions, EndWithTheirConnection) {
-  Sessions sessions(2);
+  Sessions::Totals totals{.count_max = 2};
+  Sessions sessions(totals);
   const HolderPtr first = sessions.begin(fetch_in(0)).holder;
   EXPECT_EQ(sessions.begin(fetch_in(0)).holder, first);
   sessions.begin(fetch_in(0, "other"));
@@ -72,6 +75,26 @@ TEST(ShareSessions, EndWithTheirConnection) {
   ASSERT_EQ(ended.size(), 1u);
   EXPECT_EQ(ended[0].holder->member_id, "other");
   EXPECT_EQ(sessions.begin(fetch_in(1, "m", 2)).holder, moved.holder);
+}
+
+// Goal: the limits hold for all tables together, and their holders are distinct.
+TEST(ShareSessions, ShareTheirLimitsAmongTables) {
+  Sessions::Totals totals{.count_max = 2};
+  Sessions one(totals);
+  Sessions other(totals);
+  SessionRequest request = fetch_in(0);
+  request.added = {{{1, 1}, 0}, {{1, 1}, 1}};
+  const HolderPtr first = one.begin(request).holder;
+  EXPECT_FALSE(other.begin(fetch_in(0, "second")).holder->is(*first));
+  EXPECT_EQ(other.begin(fetch_in(0, "third")).error.code, ErrorCode::kShareSessionLimitReached);
+  request.epoch = 1;
+  request.forgotten = {{{1, 1}, 0}};
+  one.begin(request);
+  EXPECT_EQ(totals.partition_count, 1U);
+  one.end_connection(1);
+  EXPECT_EQ(totals.partition_count, 0U);
+  EXPECT_EQ(other.begin(fetch_in(0, "third")).error.code, ErrorCode::kNone);
+  EXPECT_EQ(totals.count, 2U);
 }
 
 }  // namespace

@@ -90,7 +90,7 @@ void BrokerMachine::start() {
                     .diag = diag_,
                     .controller = *controller_client_,
                     .random = world_.random(name),
-                    .reactors = {{*executor_, *net_}},
+                    .reactors = reactors(),
                     .level_max = level_max,
                     .object_store = store_.get()},
       broker_config(id_, controllers_, rack_, site_, coordinator_partitions, given));

@@ -38,9 +38,16 @@ void BrokerProcess::begin_life(const std::string& name, const std::string& host)
   net_ = network_.join(host, *executor_);
 }
 
+std::vector<broker::Seams::Reactor> BrokerProcess::reactors() const {
+  return {reactor_count, {*executor_, *net_}};
+}
+
 void BrokerProcess::begin_serving(const std::string& host) {
   serving_ = true;
-  auto bound = net_->listen({host, kNodePort}, broker_->accept_on(0, "PLAINTEXT"));
+  auto bound = net_->listen({host, kNodePort}, [this, count = 0U](auto connection) mutable {
+    return broker_->accept_on(broker_->node().reactor_for(count++).index,
+                              "PLAINTEXT")(std::move(connection));
+  });
   if (!bound) world_.fail(Verdict::kIncorrect, bound.error().what);
 }
 

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "broker/broker.h"
 #include "tests/sim/disk/sim_disk.h"
@@ -35,6 +36,7 @@ class BrokerProcess {
   SimDisk disk;
   // These settings apply to the next start.
   config::GivenValues given;
+  std::size_t reactor_count = 1;  // The reactors share one executor and one network.
   // Set this while the disk has faults that may fail a start.
   bool may_fail_to_start = false;
 
@@ -47,6 +49,8 @@ class BrokerProcess {
 
   // Creates the executor and the network of a new life.
   void begin_life(const std::string& name, const std::string& host);
+  std::vector<broker::Seams::Reactor> reactors() const;
+  // The connections go to the reactors in turn.
   void begin_serving(const std::string& host);
   // Fails the run unless the failure was expected. `who` names the process in the message.
   void on_failed_start(const std::string& who, const std::string& why);

@@ -62,7 +62,7 @@ void NodeProcess::start_broker() {
                     .diag = diag_,
                     .controller = *controller_client_,
                     .random = world_.random("broker " + std::to_string(life_)),
-                    .reactors = {{*executor_, *net_}},
+                    .reactors = reactors(),
                     .object_store = store_.get()},
       node_config(log_dirs, given));
   broker_->start(
