@@ -35,7 +35,7 @@ struct Settings {
   std::int32_t default_partitions = 1;
   std::int16_t default_replication_factor = 0;  // 0: min(3, assignable brokers)
   int moves_at_once = 8;            // partitions that a drain or rebalance moves at once
-  int leaders_at_once = 32;         // preferred leaders given back in one step
+  int leaders_at_once = 32;         // preferred leaders per step in a small cluster
   bool balance_leaders = true;      // auto.leader.rebalance.enable
   bool balance_new_brokers = true;  // moldau.balance.new.brokers
   ConfigRules config_rules;

@@ -1,5 +1,6 @@
 // Elections that somebody asks for (KIP-183, KIP-460), and those that the controller holds of its
 // own accord so that preferred replicas lead again.
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string_view>
@@ -10,6 +11,9 @@
 
 namespace controller::cluster {
 namespace {
+
+// The steps grow with the cluster, so that all leaders are back after about so many.
+constexpr std::int64_t kBalanceStepsMax = 16;
 
 using wire::ErrorCode;
 
@@ -131,6 +135,8 @@ std::vector<proto::Record> balance_step(const meta::Image& image, const Settings
     // Its leaderships are on the move already.
     if (broker->shutting_down && !broker->fenced) return out;
   }
+  const auto count_max =
+      std::max<std::int64_t>(settings.leaders_at_once, image.partition_count() / kBalanceStepsMax);
   const auto behind = unsettled(image);
   const Roster roster(image);
   for (const auto& [name, topic] : image.topics()) {
@@ -142,7 +148,7 @@ std::vector<proto::Record> balance_step(const meta::Image& image, const Settings
       change.wish = place::Wish::kPreferred;
       auto record = change.decide(roster, TopicRules::of(topic->configs, image, settings));
       if (record) out.push_back(std::move(*record));
-      if (out.size() >= static_cast<std::size_t>(settings.leaders_at_once)) return out;
+      if (std::ssize(out) >= count_max) return out;
     }
   }
   return out;

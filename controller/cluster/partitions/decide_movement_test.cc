@@ -275,6 +275,15 @@ TEST_F(Movement, PreferredLeadersComeBack) {
   EXPECT_EQ(partition().leader.value(), 1);
 }
 
+// Goal: the time until the leaders are back does not grow with the number of partitions.
+TEST_F(Movement, PreferredLeadersComeBackInLargerSteps) {
+  create_on("u", std::vector<std::vector<std::int32_t>>(1599, {1, 2}));
+  fence(1);
+  reboot(1);
+  catch_up();
+  EXPECT_EQ(balance_step(*image, settings).size(), 100u);
+}
+
 // Goal: a broker that is new to a cluster with partitions gets its share without being asked for
 // it, a few moves at a time, and leads where it is preferred by when the cluster says that it is
 // done; while a broker is away nothing begins.
