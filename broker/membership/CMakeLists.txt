@@ -4,6 +4,5 @@ moldau_library(broker_membership
     registrar.cc
   DEPS base wire config io meta proto)
 moldau_test(broker_membership_test
-  SOURCES loss_reports_test.cc metadata_follower_test.cc published_test.cc recall_test.cc recent_losses_test.cc
-    registrar_test.cc
+  SOURCES loss_reports_test.cc metadata_follower_test.cc recall_test.cc recent_losses_test.cc registrar_test.cc
   DEPS broker_membership sim_world)

@@ -13,5 +13,5 @@ moldau_program(moldau-broker SOURCES main.cc DEPS broker_process host_node_main 
 
 moldau_test(broker_shell_test
   SOURCES awaited_test.cc security/key_set_download_test.cc lag_series_test.cc security/source_credentials_test.cc
-    topic_traffic_test.cc
+    published_test.cc topic_traffic_test.cc
   DEPS broker_shell control)

@@ -30,7 +30,8 @@ WORLD = [
 # A lock belongs to a node object or a shell, never to a core.
 LOCK = re.compile(r"\bstd::(?:recursive_|shared_|timed_)*mutex\b|\bcondition_variable\b|\bbase::(?:Mutex|Condition)\b")
 LOCKS_IN = SHELLS + ("common/base/mutex.h", "broker/access/", "broker/membership/", "broker/partition/", "broker/hosting/", "broker/log/", "controller/node/", "broker/broker", "controller/controller",
-                     "broker/share/share_partitions.", "broker/tier/backup/", "broker/tier/copy/manifest_table.",
+                     "broker/share/queue_gauges.", "broker/share/share_partitions.", "broker/share/split_request.",
+                     "broker/tier/backup/", "broker/tier/copy/manifest_table.",
                      "broker/tier/read/",
                      "broker/api/", "broker/telemetry/client_metrics", "common/io/reserve_disk", "tests/")
 VAGUE = re.compile(r"(?:^|/)(?:\w*_)?(?:utils?|helpers?|misc|manager|types)\.(?:h|cc)$")

@@ -1,3 +1,4 @@
+// These tests are in a shell, because they start threads.
 #include "broker/membership/published.h"
 
 #include <gtest/gtest.h>
