@@ -22,7 +22,9 @@ FEWER = {"metadata-each-operation": 15, "node-moves": 5, "node-each-operation": 
          "tiered-each-operation": 2, "tiered-operations": 10, "tiered-failback": 3, "tiered-undo": 6,
          "tiered-owners": 6, "tiered-idle": 1, "slow-follower": 3, "absences": 7,
          "refused-batch": 3, "replaced-coordinator": 5, "full-coordinators": 5, "link-moved-groups": 10,
-         "product": 25}
+         "product": 25, "many-reactors": 4}
+# A seed of these takes about half a minute, so they run only with --long, and only so many seeds.
+LONG_ONLY = {"hundred-brokers": 2}
 STORAGE = ("node", "metadata", "rot", "tiered", "damaged", "deletions", "lookups", "restores", "upgrade")  # Prefixes.
 SECONDS_MAX = 1200
 IS_SANITIZED = bool(os.environ.get("MOLDAU_SANITIZER"))
@@ -60,6 +62,7 @@ def main():
     asked = int(sys.argv[2]) if len(sys.argv) > 2 and scale == 1 else None
     usage = subprocess.run([sim, "--help"], capture_output=True, text=True).stderr
     workloads = re.search(r"workloads:(.*)", usage).group(1).split()
+    workloads = [name for name in workloads if scale > 1 or name not in LONG_ONLY]
     passed = failed = 0
     programs = sorted(glob.glob(os.path.join(os.path.dirname(sim), "*_mutants")))
     if not programs and not IS_SANITIZED:
@@ -72,7 +75,8 @@ def main():
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         defects = pool.map(find_defects, programs)  # These take longest, so they start first.
         for workload, ok, said, seconds in pool.map(
-                lambda w: run(sim, w, asked or scale * FEWER.get(w, SEEDS), scale * SECONDS_MAX), workloads):
+                lambda w: run(sim, w, asked or LONG_ONLY.get(w, scale * FEWER.get(w, SEEDS)), scale * SECONDS_MAX),
+                workloads):
             print(f"{'ok   ' if ok else 'FAIL '} sim {workload} ({seconds:.1f} s)  {said.splitlines()[-1] if said else ''}")
             passed += ok
             failed += not ok

@@ -76,6 +76,8 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"client", sim::run_client},
     {"registry", sim::run_registry},
     {"share", sim::run_share},
+    {"many-reactors", sim::run_many_reactors},
+    {"hundred-brokers", sim::run_hundred_brokers},
     {"link", sim::run_link},
     {"link-moved-groups", sim::run_moved_groups},
     {"product", sim::run_product},

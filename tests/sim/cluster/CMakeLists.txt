@@ -8,7 +8,7 @@ moldau_library(sim_cluster
     workloads/changing_minimum_workload.cc workloads/client_workload.cc workloads/cluster_workload.cc
     workloads/coordinators_workload.cc workloads/damaged_headers_workload.cc workloads/deletions_workload.cc
     workloads/frozen_controller_workload.cc workloads/lookups_workload.cc workloads/lost_leader_workload.cc
-    workloads/topic_ages_workload.cc
+    hundred_brokers_workload.cc workloads/topic_ages_workload.cc
     workloads/quiet_workload.cc workloads/restores_workload.cc workloads/rot_workload.cc
     workloads/lost_segments_workload.cc workloads/refused_batch_workload.cc workloads/replaced_coordinator_workload.cc
     workloads/sick_controllers_workload.cc workloads/slow_follower_workload.cc

@@ -59,6 +59,7 @@ Cluster::Cluster(World& at, ClusterOptions options)
     brokers.push_back(std::make_unique<BrokerMachine>(
         world, facts.network, rpc, id, voters,
         at_rack < options.racks.size() ? options.racks[at_rack] : "", options.site));
+    brokers.back()->reactor_count = options.reactors;
     if (options.bucket != nullptr) brokers.back()->use_bucket(*options.bucket);
   }
   looked_at_.resize(brokers.size());

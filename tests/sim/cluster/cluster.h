@@ -20,6 +20,7 @@ namespace sim {
 struct ClusterOptions {
   std::int32_t controllers = 3;
   std::int32_t brokers = 3;
+  std::size_t reactors = 1;  // Each broker has so many.
   // Started with the cluster, from the first one on; 0: all.
   std::int32_t brokers_at_first = 0;
   std::vector<std::string> racks;  // of the brokers, in order; empty: none

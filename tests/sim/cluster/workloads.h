@@ -103,6 +103,10 @@ void run_client(World& world);
 // is given up; in the end all racks are used and brokers are even.
 void run_balance(World& world);
 
+// A hundred brokers with 1,000 partitions lose a rack, one disk and the active controller at once.
+// The other racks take over in time, no acknowledged record is lost, and the leaders return.
+void run_hundred_brokers(World& world);
+
 // run_cluster, with the work of worker threads between any two calls that take a lock.
 void run_interleaved(World& world);
 

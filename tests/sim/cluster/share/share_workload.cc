@@ -45,8 +45,6 @@ constexpr std::int64_t kRewoundRecords = 5;
 // This is more than twice the smaller of the two windows.
 constexpr std::int64_t kRecordsBehindSlowOne = 250;
 constexpr std::string_view kRejectionReason = "the job names no customer";
-// The partitions below this one have no transactions.
-constexpr std::int32_t kTxnPartition = 2;
 
 // Adds the values of the dead letters, and returns the offset behind them. The dead letter of a
 // deleted record has no value.
@@ -71,12 +69,13 @@ std::int64_t add_dead_letters(const wire::Records& records, std::int64_t positio
 
 class ShareRun {
  public:
-  explicit ShareRun(World& world)
+  ShareRun(World& world, std::int32_t txn_partition, std::size_t reactor_count)
       : world_(world),
+        txn_partition_(txn_partition),
         random_(world.random("workload")),
-        cluster_(world, {.brokers = random_.chance(2, 3) ? 3 : 4}),
+        cluster_(world, {.brokers = random_.chance(2, 3) ? 3 : 4, .reactors = reactor_count}),
         queue_{
-            .partitions = kTxnPartition + (world.random("transactions").chance(1, 2) ? 1 : 0),
+            .partitions = txn_partition_ + (world.random("transactions").chance(1, 2) ? 1 : 0),
             .delivery_limit = static_cast<std::int16_t>(random_.between(2, 5)),
             .lock = milliseconds(random_.between(1'000, 3'000)),
             .redelivery_delay = milliseconds(random_.chance(1, 2) ? random_.between(50, 500) : 0),
@@ -85,7 +84,7 @@ class ShareRun {
         mischief_(cluster_, queue_.topic, queue_.partitions),
         admin_(cluster_,
                [this] { return cluster_.brokers[random_.below(cluster_.brokers.size())]->host(); }),
-        load_(cluster_, queue_.topic, kTxnPartition),
+        load_(cluster_, queue_.topic, txn_partition_),
         ledger_(cluster_, queue_) {
     cluster_.facts.slowness = std::int64_t{8} << random_.below(3);
     for (auto& broker : cluster_.brokers) {
@@ -105,8 +104,8 @@ class ShareRun {
     cluster_.start();
     if (!create_queue()) return;
     load_.start();
-    if (queue_.partitions > kTxnPartition) {
-      txn_writer_ = std::make_unique<TxnWriter>(cluster_, queue_.topic, kTxnPartition);
+    if (queue_.partitions > txn_partition_) {
+      txn_writer_ = std::make_unique<TxnWriter>(cluster_, queue_.topic, txn_partition_);
     }
     const auto members = random_.between(2, 4);
     for (std::int64_t i = 0; i <= members + 1; ++i) add_worker(/*is_member=*/i < members);
@@ -148,7 +147,7 @@ class ShareRun {
     const std::map<std::string, std::string> configs{
         {"share.auto.offset.reset", "earliest"},
         {"share.isolation.level",
-         queue_.partitions > kTxnPartition ? "read_committed" : "read_uncommitted"},
+         queue_.partitions > txn_partition_ ? "read_committed" : "read_uncommitted"},
         {"share.delivery.count.limit", std::to_string(queue_.delivery_limit)},
         {"share.record.lock.duration.ms", in_ms(queue_.lock)},
         {"share.partition.max.record.locks", random_.chance(1, 2) ? "100" : "2000"},
@@ -202,7 +201,7 @@ class ShareRun {
     bool is_stable = false;
     for (const auto& each : cluster_.brokers) {
       if (!each->serving()) return false;
-      const auto replica = each->broker()->node().partitions->find(queue_.topic, kTxnPartition);
+      const auto replica = each->broker()->node().partitions->find(queue_.topic, txn_partition_);
       if (replica == nullptr) continue;
       const auto bounds = replica->bounds();
       ends.insert(bounds.end);
@@ -305,7 +304,7 @@ class ShareRun {
     // This is below the start of the log, as for a partition whose state was lost.
     if (txn_writer_ != nullptr) {
       request.topics.back().partitions.push_back(
-          {.partition_index = kTxnPartition, .start_offset = 0});
+          {.partition_index = txn_partition_, .start_offset = 0});
     }
     const bool is_reset =
         admin_.insist<wire::AlterShareGroupOffsetsResponse>(request, 0, [](const auto& response) {
@@ -316,7 +315,7 @@ class ShareRun {
         });
     if (!require(is_reset, "the group cannot be rewound")) return false;
     ledger_.reset(0, start);
-    ledger_.reset(kTxnPartition, 0);
+    ledger_.reset(txn_partition_, 0);
     SlowWorker slow(admin_, queue_);
     if (has_slow_job && !require(slow.take(start), "the first rewound record is not delivered"))
       return false;
@@ -335,9 +334,9 @@ class ShareRun {
   }
 
   bool were_commits_delivered() {
-    const PartitionHistory& history = cluster_.facts.history(queue_.topic, kTxnPartition);
+    const PartitionHistory& history = cluster_.facts.history(queue_.topic, txn_partition_);
     return std::ranges::all_of(history.by_offset(), [&](const auto& each) {
-      return each.first < history.deletable() || ledger_.was_delivered(kTxnPartition, each.first);
+      return each.first < history.deletable() || ledger_.was_delivered(txn_partition_, each.first);
     });
   }
 
@@ -351,6 +350,7 @@ class ShareRun {
   }
 
   World& world_;
+  const std::int32_t txn_partition_;  // The partitions below this one have no transactions.
   base::Random random_;
   Cluster cluster_;
   Queue queue_;
@@ -364,6 +364,8 @@ class ShareRun {
 
 }  // namespace
 
-void run_share(World& world) { std::make_unique<ShareRun>(world)->run(); }
+void run_share(World& world) { std::make_unique<ShareRun>(world, 2, 1)->run(); }
+
+void run_many_reactors(World& world) { std::make_unique<ShareRun>(world, 6, 32)->run(); }
 
 }  // namespace sim
