@@ -17,3 +17,6 @@ target_link_libraries(bench_manifest PRIVATE broker_tier_core)
 
 add_executable(bench_floor floor.cc floor_stream.cc)
 target_link_libraries(bench_floor PRIVATE record wire OpenSSL::SSL Threads::Threads)
+
+add_executable(bench_volume volume.cc)
+target_link_libraries(bench_volume PRIVATE base)
