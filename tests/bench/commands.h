@@ -29,6 +29,7 @@ struct ConsumeOptions {
   std::uint64_t records = 0;  // in the topic: one pass reads them all
   int warm_passes = 1;
   int passes = 1;
+  double seconds_min = 0;  // More passes follow until this time has passed.
 };
 
 // Reads the whole topic from its start, again and again, in no group.
@@ -39,6 +40,7 @@ struct OpenLoopOptions {
   double warm_seconds = 5;
   double seconds = 20;
   std::uint32_t record_size = 512;
+  std::uint64_t keys = 0;  // as in ProduceOptions
   std::uint64_t seed = 1;
 };
 

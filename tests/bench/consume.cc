@@ -14,6 +14,16 @@ class Consumer {
   Consumer(const ClientOptions& client, std::int32_t partitions)
       : handle_(make_consumer(client)), topic_(client.topic), partitions_(partitions) {}
 
+  // Opens the connections to the leaders.
+  void connect() {
+    for (std::int32_t partition = 0; partition < partitions_; ++partition) {
+      std::int64_t start = 0;
+      std::int64_t end = 0;
+      check(rd_kafka_query_watermark_offsets(handle_.get(), topic_.c_str(), partition, &start, &end,
+                                             kWaitMs));
+    }
+  }
+
   // Reads `count` records from the start of all partitions. Returns the bytes of their values.
   std::uint64_t read(std::uint64_t count) {
     assign();
@@ -63,12 +73,17 @@ class Consumer {
 
 nlohmann::json consume(const ClientOptions& client, const ConsumeOptions& options) {
   Consumer consumer(client, options.partitions);
+  if (options.warm_passes == 0) consumer.connect();
   for (int pass = 0; pass < options.warm_passes; ++pass) consumer.read(options.records);
   const Measurement measurement(client.broker_pid);
   std::uint64_t bytes = 0;
-  for (int pass = 0; pass < options.passes; ++pass) bytes += consumer.read(options.records);
+  const auto end_ns = monotonic_ns() + static_cast<std::int64_t>(options.seconds_min * 1e9);
+  int passes = 0;
+  for (; passes < options.passes || monotonic_ns() < end_ns; ++passes) {
+    bytes += consumer.read(options.records);
+  }
   auto result = measurement.stop();
-  result["records"] = options.records * static_cast<std::uint64_t>(options.passes);
+  result["records"] = options.records * static_cast<std::uint64_t>(passes);
   result["bytes"] = bytes;
   return result;
 }

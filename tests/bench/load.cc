@@ -30,6 +30,7 @@ void add_consume_options(CLI::App* app, bench::ConsumeOptions& options) {
   app->add_option("--partitions", options.partitions);
   app->add_option("--warm-passes", options.warm_passes);
   app->add_option("--passes", options.passes);
+  app->add_option("--seconds", options.seconds_min, "add passes until this time has passed");
 }
 
 void add_open_loop_options(CLI::App* app, bench::OpenLoopOptions& options) {
@@ -78,6 +79,7 @@ int main(int argc, char** argv) {
   add_produce_options(produce, produce_options);
   add_consume_options(consume, consume_options);
   add_open_loop_options(open_loop, open_loop_options);
+  open_loop->add_option("--keys", open_loop_options.keys, "distinct keys (default: no key)");
   add_transact_options(transact, transact_options);
   CLI11_PARSE(app, argc, argv);
 

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <fstream>
 #include <string>
 
@@ -36,6 +37,11 @@ double machine_busy_s() {
   return ticks / static_cast<double>(sysconf(_SC_CLK_TCK));
 }
 
+void announce(const char* line) {
+  std::puts(line);
+  std::fflush(stdout);
+}
+
 }  // namespace
 
 std::int64_t monotonic_ns() { return read_clock_ns(CLOCK_MONOTONIC); }
@@ -54,6 +60,7 @@ Measurement::Measurement(int broker_pid) : with_broker_(broker_pid != 0) {
   if (with_broker_ && clock_getcpuclockid(broker_pid, &broker_clock_) != 0) {
     fail("no process " + std::to_string(broker_pid));
   }
+  announce("measuring");
   start_ = read();
 }
 
@@ -66,6 +73,7 @@ Measurement::Reading Measurement::read() const {
 
 nlohmann::json Measurement::stop() const {
   const Reading end = read();
+  announce("measured");
   const double broker_s = end.broker_s - start_.broker_s;
   const double client_s = end.client_s - start_.client_s;
   return {{"seconds", static_cast<double>(end.at_ns - start_.at_ns) / 1e9},

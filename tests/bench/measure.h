@@ -14,7 +14,8 @@ std::int64_t monotonic_ns();
 void sleep_until_ns(std::int64_t at);
 void ask_for_exact_timers();
 
-// Measures from its construction to `stop`.
+// Measures from its construction to `stop`. It prints the lines "measuring" and "measured" at these
+// moments, so that the caller of the program can read counters of its own.
 class Measurement {
  public:
   // `broker_pid` 0: without the broker's CPU.

@@ -2,6 +2,8 @@
 #include <atomic>
 #include <cstring>
 #include <memory>
+#include <optional>
+#include <random>
 #include <string>
 #include <thread>
 #include <vector>
@@ -44,32 +46,46 @@ struct Schedule {
 // Sends the records [start, end) when they are due. Returns the most that one was late, in ns: how
 // well the client kept the schedule.
 std::int64_t send(rd_kafka_topic_t* topic, Payload& payload, const Schedule& schedule,
-                  std::uint64_t start, std::uint64_t end) {
+                  std::uint64_t keys, std::uint64_t start, std::uint64_t end) {
   std::int64_t late_ns = 0;
+  std::mt19937_64 pick_key(start);
   for (std::uint64_t record = start; record < end; ++record) {
     const auto due_ns = schedule.due_ns(record);
     const auto now_ns = monotonic_ns();
     if (now_ns < due_ns) sleep_until_ns(due_ns);
     late_ns = std::max(late_ns, now_ns - due_ns);
     const auto value = payload.next();
+    const std::uint64_t key = keys == 0 ? 0 : pick_key() % keys;
     if (rd_kafka_produce(topic, RD_KAFKA_PARTITION_UA, RD_KAFKA_MSG_F_COPY,
-                         const_cast<char*>(value.data()), value.size(), nullptr, 0,
-                         reinterpret_cast<void*>(due_ns)) != 0) {
+                         const_cast<char*>(value.data()), value.size(), keys == 0 ? nullptr : &key,
+                         keys == 0 ? 0 : sizeof key, reinterpret_cast<void*>(due_ns)) != 0) {
       fail(rd_kafka_err2str(rd_kafka_last_error()));
     }
   }
   return late_ns;
 }
 
-// Exact quantiles: a run has few enough records to keep them all.
+double median_us(std::vector<std::int64_t> latency_ns) {
+  const auto middle = latency_ns.begin() + std::ssize(latency_ns) / 2;
+  std::ranges::nth_element(latency_ns, middle);
+  return static_cast<double>(*middle) / 1e3;
+}
+
+// Exact quantiles: a run has few enough records to keep them all. The latencies are in the order of
+// time, so the medians of the first and the last third show whether a backlog grew.
 nlohmann::json in_microseconds(std::vector<std::int64_t> latency_ns) {
   if (latency_ns.empty()) fail("no record was acknowledged");
+  const auto third = (std::ssize(latency_ns) + 2) / 3;
+  const double first_p50_us = median_us({latency_ns.begin(), latency_ns.begin() + third});
+  const double last_p50_us = median_us({latency_ns.end() - third, latency_ns.end()});
   std::ranges::sort(latency_ns);
   const auto at = [&](double fraction) {
     const auto rank = static_cast<std::size_t>(fraction * static_cast<double>(latency_ns.size()));
     return static_cast<double>(latency_ns[std::min(rank, latency_ns.size() - 1)]) / 1e3;
   };
   return {{"acknowledged", latency_ns.size()},
+          {"first_p50_us", first_p50_us},
+          {"last_p50_us", last_p50_us},
           {"p50_us", at(0.5)},
           {"p99_us", at(0.99)},
           {"p999_us", at(0.999)},
@@ -148,7 +164,9 @@ nlohmann::json lag(const ClientOptions& client, const LagOptions& options) {
   const Schedule schedule{.began_ns = monotonic_ns(), .interval_ns = kNsPerSecond / rate};
   // At high rates, waking for each record would cost more CPU time than what is measured.
   const std::int64_t slack_ns = schedule.interval_ns < kTickNs ? kTickNs : 0;
+  std::optional<Measurement> measurement;
   for (std::size_t number = 0; number < count; ++number) {
+    if (number == warm_count) measurement.emplace(client.broker_pid);
     if (monotonic_ns() < schedule.due_ns(number))
       sleep_until_ns(schedule.due_ns(number) + slack_ns);
     std::string value(payload.next());
@@ -159,8 +177,10 @@ nlohmann::json lag(const ClientOptions& client, const LagOptions& options) {
     }
   }
   sent = true;
-  reporter.join();
   reader.join();
+  if (!measurement) fail("--seconds is too short for one record");
+  auto result = measurement->stop();
+  reporter.join();
 
   std::vector<std::int64_t> lag_ns;
   std::vector<std::int64_t> whole_way_ns;
@@ -168,8 +188,10 @@ nlohmann::json lag(const ClientOptions& client, const LagOptions& options) {
     lag_ns.push_back(journeys.arrived_ns[number] - journeys.acknowledged_ns[number]);
     whole_way_ns.push_back(journeys.arrived_ns[number] - schedule.due_ns(number));
   }
-  return {{"lag", in_microseconds(std::move(lag_ns))},
-          {"whole_way", in_microseconds(std::move(whole_way_ns))}};
+  result["records"] = count - warm_count;
+  result["lag"] = in_microseconds(std::move(lag_ns));
+  result["whole_way"] = in_microseconds(std::move(whole_way_ns));
+  return result;
 }
 
 nlohmann::json open_loop(const ClientOptions& client, const OpenLoopOptions& options) {
@@ -190,10 +212,10 @@ nlohmann::json open_loop(const ClientOptions& client, const OpenLoopOptions& opt
   std::thread reporter([&] {
     while (!ended) rd_kafka_poll(handle.get(), 100);
   });
-  send(topic.get(), payload, schedule, 0, warm_count);
+  send(topic.get(), payload, schedule, options.keys, 0, warm_count);
   sleep_until_ns(schedule.due_ns(warm_count));
   const Measurement measurement(client.broker_pid);
-  const auto late_ns = send(topic.get(), payload, schedule, warm_count, end);
+  const auto late_ns = send(topic.get(), payload, schedule, options.keys, warm_count, end);
   while (rd_kafka_outq_len(handle.get()) > 0) sleep_until_ns(monotonic_ns() + 1'000'000);
   auto result = measurement.stop();
   ended = true;
