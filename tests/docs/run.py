@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from docs import test_pages
+from docs import test_benchmarks, test_pages
 from harness.suite import Suite
 from harness.tree import ROOT
 
@@ -23,6 +23,7 @@ def main() -> int:
     arguments = parser.parse_args()
     with Suite("docs", arguments.only) as suite:
         test_pages.run_all(suite, os.path.abspath(arguments.binaries))
+        test_benchmarks.run_all(suite)
     return suite.finish()
 
 

@@ -1,5 +1,5 @@
 // Apache Kafka's idempotent producer sends keyed records of 1 KiB over TLS, in batches of at most four. It warms up for
-// the given time, and then prints how many records were acknowledged in the same time again, as a line of JSON.
+// at most ten seconds, and then prints how many records were acknowledged in the given time, as bench_load does.
 // usage: SmallBatches BOOTSTRAP TOPIC CA_FILE SECONDS
 import java.util.Locale;
 import java.util.Properties;
@@ -43,10 +43,12 @@ public class SmallBatches {
     settings.put("batch.size", 4 * SIZE + 512);
     double seconds = Double.parseDouble(arguments[3]);
     try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
-      send(producer, arguments[1], seconds);
+      send(producer, arguments[1], Math.min(seconds, 10));
+      System.out.println("measuring");
       long began = System.nanoTime();
       long records = send(producer, arguments[1], seconds);
       double took = (System.nanoTime() - began) / 1e9;
+      System.out.println("measured");
       System.out.printf(Locale.ROOT, "{\"records\": %d, \"seconds\": %.3f}%n", records, took);
     }
   }

@@ -1,151 +1,141 @@
 #!/usr/bin/env python3
-"""Compares Moldau with Apache Kafka as they are deployed: three replicas, TLS, idempotent producers and acks=all.
+"""Compares Moldau with a warm Apache Kafka as they are deployed: three replicas, idempotent producers and acks=all.
 
-The clusters start once. Kafka runs each workload for minutes before anything is measured, so that its JVMs are warm.
-All load goes to processes that this script starts on 127.0.0.1. docs/reference/benchmarks.md has the method."""
+A whole run takes more than an hour. All load goes to processes that this script starts on 127.0.0.1.
+docs/reference/benchmarks.md has the method."""
 
 import argparse
-import contextlib
-import json
+import re
+import shutil
 import sys
 import tempfile
 import time
 from pathlib import Path
+from typing import Any
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from bench import pages, report
-from bench.production import clusters, loads, tables
-from bench.workloads import Workload
+from bench import pages
+from bench.production import results, rules, tables, volume
+from bench.production.catalog import BY_NAME, FLOOR, FLUSH, GROUPS, KAFKA, SIDES, WORKLOADS, Stage, Workload
+from bench.production.group import Group, say
+from harness import deps
 from harness.checks import Failed
 from harness.suite import exit_on_sigterm
 from harness.tree import ROOT
 
-SIDES = ("kafka", "moldau", "floor")
-NAMES = [workload.name for workload in loads.WORKLOADS]
-Measured = dict[tuple[str, int, str], loads.Figures]
+SCRATCH = ROOT / "build/bench"
 
 
 def options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev bench production", description=__doc__)
-    parser.add_argument("--pairs", type=int, default=5, help="how often each side is measured (default: 5)")
-    parser.add_argument("--warm-seconds", type=float, default=180,
-                        help="how long Kafka runs each workload first; the other sides run it once (default: 180)")
-    parser.add_argument("--only", default=",".join(NAMES), help="some of " + ", ".join(NAMES) + ", with commas")
-    parser.add_argument("--side", choices=SIDES, action="append", help="measure only this side; may be repeated")
-    parser.add_argument("--seconds", type=float, default=5, help="the length of the timed loads (default: 5)")
-    parser.add_argument("--bin", type=Path, default=ROOT / "build/release/bin", help="the directory of the programs")
-    parser.add_argument("--against", type=Path, metavar="DIR", help="another build of Moldau, in Kafka's place")
-    parser.add_argument("--perf", type=Path, metavar="DIR", help="write a profile of each load into this directory")
-    parser.add_argument("--markdown", action="store_true", help="print the table as Markdown, for the manual")
+    add = parser.add_argument
+    add("--only", default=",".join(each.name for each in WORKLOADS if each.is_default),
+        help="workloads, with commas (default: %(default)s; there are also "
+             + ", ".join(each.name for each in WORKLOADS if not each.is_default) + ")")
+    add("--group", choices=GROUPS, action="append", help="run only the workloads of these clusters; may be repeated")
+    add("--side", choices=SIDES, action="append", help="measure this side; may be repeated (default: all but floor)")
+    add("--pairs", type=int, help=f"how often each side is measured (default: {rules.PAIRS_MIN})")
+    add("--seconds", type=float, help=f"the length of each measurement (default: {rules.SECONDS_MIN})")
+    add("--warm-seconds", type=float, help="the longest warm-up of each workload on Kafka (default: 300)")
+    add("--quick", action="store_true", help="only show that it works: one pair of 2 s after one round of warm-up")
+    add("--bin", type=Path, default=ROOT / "build/release/bin", help="the directory of Moldau's programs")
+    add("--against", type=Path, metavar="DIR", help="another build of Moldau, in Kafka's place")
+    add("--perf", type=Path, metavar="DIR", help="write a profile of each load into this directory")
+    add("--markdown", action="store_true", help="print the tables without padding, as the manual has them")
+    add("--save", type=Path, metavar="DIR", default=SCRATCH / "results" / time.strftime("%Y-%m-%d-%H%M%S"),
+        help="where the results go; workloads that are complete there are skipped (default: a new directory)")
+    add("--publish", type=Path, metavar="DIR",
+        help="measure nothing, and put these saved results into the repository, the manual and the README")
     args = parser.parse_args()
+    for name, usual, quick in (("pairs", rules.PAIRS_MIN, 1), ("seconds", rules.SECONDS_MIN, 2),
+                               ("warm_seconds", 300, 0)):
+        if getattr(args, name) is None:
+            setattr(args, name, quick if args.quick else usual)
+    if args.pairs < 1 or args.seconds <= 0:
+        parser.error("--pairs and --seconds must be positive")
     args.only = args.only.split(",")
-    if unknown := set(args.only) - set(NAMES):
+    if unknown := set(args.only) - set(BY_NAME):
         parser.error(f"--only: there is no workload {', '.join(sorted(unknown))}")
+    if args.against and FLUSH in (args.side or ()):
+        parser.error(f"--against replaces Kafka, so there is no side {FLUSH}")
+    args.side = args.side or [side for side in SIDES if side != FLOOR and not (args.against and side == FLUSH)]
     return args
 
 
-class Bench:
-    def __init__(self, args: argparse.Namespace, folder: Path) -> None:
-        self.args, self.folder = args, folder
-        self.control = pages.Control()
-        self.certificates = clusters.Certificates(folder / "certificates")
-        self.clients: dict[str, loads.Client] = {}
-        self.measured: Measured = {}
-        self.warm_up_rounds: dict[str, list[loads.Figures]] = {}  # Kafka's, by workload.
+def origin_of(args: argparse.Namespace, control: pages.Control) -> dict[str, Any]:
+    origin = results.origin(args.bin, SCRATCH)
+    origin["page_cache"] = control.kind
+    if args.against:
+        origin["against"] = str(args.against)
+    elif {KAFKA, FLUSH} & set(args.side):
+        jar = next(Path(deps.kafka_lib(False)).glob("kafka-clients-*.jar"))
+        origin["versions"] |= {"kafka": jar.stem.removeprefix("kafka-clients-"),
+                               "java": re.findall(r"\d[\d.]*", results.output_of("java", "--version"))[0]}
+    return origin
 
-    def is_jvm(self, side: str) -> bool:
-        return side == "kafka" and not self.args.against
 
-    def make(self, side: str, folder: Path) -> clusters.Cluster:
-        if side == "floor":
-            return clusters.Floor(folder, self.control, self.certificates, self.args.bin)
-        if self.is_jvm(side):
-            return clusters.Kafka(folder, self.control, self.certificates)
-        binaries = self.args.bin if side == "moldau" else self.args.against
-        return clusters.Moldau(folder, self.control, self.certificates, binaries)
+def work_left(args: argparse.Namespace, group: str, saved: results.Results) -> dict[Workload, list[str]]:
+    work = {}
+    for workload in WORKLOADS:
+        sides = [side for side in workload.sides if side in args.side]
+        if workload.group != group or workload.name not in args.only or not sides:
+            continue
+        result, pairs = saved.get(workload.name), 1 if workload.stage == Stage.LAST else args.pairs
+        if result and len(result.pairs) >= pairs and result.seconds >= args.seconds and {*sides} <= {*result.pairs[0]}:
+            say(f"{workload.name} is already in {args.save}")
+        else:
+            work[workload] = sides
+    return work
 
-    def run_once(self, side: str, workload: Workload, label: str) -> loads.Figures:
-        """The other clusters stay up without load, because stopping their processes would expire their sessions."""
-        others = [client.cluster for name, client in self.clients.items() if name != side]
-        before = sum(cluster.cpu_seconds() for cluster in others)
-        figures: loads.Figures = workload.run(self.clients[side])  # type: ignore[operator]
-        figures["idle_clusters_cpu_s"] = sum(cluster.cpu_seconds() for cluster in others) - before
-        shown = {key: round(value, 3) if isinstance(value, float) else value for key, value in figures.items()}
-        print(f"bench: {label}: {side} {workload.name}: {json.dumps(shown)}", file=sys.stderr, flush=True)
-        self.clients[side].settle()
-        return figures
 
-    def warm_up(self, side: str, workloads: list[Workload]) -> None:
-        """The workloads take turns, as they do in the pairs, so that the JVMs compile code that suits them all."""
-        seconds_left = dict.fromkeys(workloads, self.args.warm_seconds if self.is_jvm(side) else 0)
-        while workloads:
-            for workload in workloads:
-                began = time.monotonic()
-                figures = self.run_once(side, workload, "warm-up")
-                seconds_left[workload] -= time.monotonic() - began
-                if self.is_jvm(side):
-                    self.warm_up_rounds.setdefault(workload.name, []).append(figures)
-            workloads = [workload for workload in workloads if seconds_left[workload] > 0]
+def measure(args: argparse.Namespace) -> int:
+    SCRATCH.mkdir(parents=True, exist_ok=True)
+    control, saved, status = pages.Control(), results.load(args.save), 0
+    origin = origin_of(args, control)
+    results.check_one_origin([origin, *(result.origin for result in saved.values())])
+    for group in args.group or GROUPS:
+        if not (work := work_left(args, group, saved)):
+            continue
+        if group == "cloud" and (reason := volume.why_unavailable()):
+            say(f"the workloads on cloud volumes are skipped: {reason}")
+            continue
+        try:
+            with tempfile.TemporaryDirectory(dir=SCRATCH) as folder:
+                Group(args, work, origin).run(group, Path(folder), control)
+        except Failed as error:
+            say(f"the group {group} failed: {error}")
+            status = 1
+        except KeyboardInterrupt:
+            say("interrupted")
+            status = 1
+            break
+    print(tables.report(results.load(args.save), is_aligned=not args.markdown), end="")
+    say(f"the results are in {args.save}")
+    return status
 
-    def measure(self, pair: int, sides: list[str], workload: Workload) -> None:
-        """Keeps only whole pairs, so that the medians and the range of an interrupted run describe the same loads."""
-        measured = {}
-        for side in reversed(sides) if pair % 2 else sides:
-            if self.args.perf:
-                profiles = self.clients[side].profiles = self.args.perf / f"{side}-{pair}"
-                profiles.mkdir(parents=True, exist_ok=True)
-            measured[workload.name, pair, side] = self.run_once(side, workload, f"pair {pair + 1}")
-            self.clients[side].profiles = None
-        self.measured |= measured
 
-    def run(self, stack: contextlib.ExitStack) -> None:
-        chosen = [workload for workload in loads.WORKLOADS if workload.name in self.args.only]
-        work = {side: [each for each in chosen if side != "floor" or each.name == "bulk"]
-                for side in self.args.side or SIDES}
-        for side in filter(work.get, work):
-            cluster = self.make(side, self.folder / side)
-            stack.callback(cluster.end)
-            cluster.start()
-            self.clients[side] = loads.Client(cluster, self.args.bin, self.certificates, self.args.seconds)
-        for side in self.clients:
-            self.warm_up(side, [each for each in work[side] if each != loads.IDLE])
-        for pair in range(self.args.pairs):
-            for workload in chosen:
-                if workload != loads.IDLE:
-                    self.measure(pair, [side for side in work if workload in work[side]], workload)
-        # This comes last and only once, because creating and deleting 30,000 directories slows the file system down.
-        # Each cluster ends afterwards, since that many partitions would take CPU time from the next.
-        for side in work:
-            if loads.IDLE in work[side]:
-                loads.create_idle_partitions(self.clients[side])
-                self.warm_up(side, [loads.IDLE])
-                self.measure(0, [side], loads.IDLE)
-                self.clients.pop(side).cluster.end()
+def publish(folder: Path) -> int:
+    saved = results.load(folder)
+    results.check_publishable(saved)
+    texts = {ROOT / name: fill((ROOT / name).read_text(), saved) for name, fill in tables.PAGES.items()}
+    shutil.rmtree(results.PUBLISHED, ignore_errors=True)
+    for name, result in saved.items():
+        results.save(results.PUBLISHED, name, result)
+    for path, text in texts.items():
+        path.write_text(text)
+    say(f"{results.PUBLISHED}, {' and '.join(tables.PAGES)} have the results. Check the text around the tables.")
+    return 0
 
 
 def main() -> int:
     args = options()
     exit_on_sigterm()
-    (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
-    status = 0
-    with tempfile.TemporaryDirectory(dir=ROOT / "build/bench") as folder:
-        bench = Bench(args, Path(folder))
-        try:
-            with contextlib.ExitStack() as stack:
-                bench.run(stack)
-        except (Failed, KeyboardInterrupt) as error:
-            print(f"bench: {error or 'interrupted'}", file=sys.stderr)
-            status = 1
-    rows = report.summarise(loads.WORKLOADS, bench.measured)
-    if bench.warm_up_rounds:
-        print(tables.warm_up_series(loads.WORKLOADS, bench.warm_up_rounds), end="\n\n")
-    print(tables.for_manual(rows) if args.markdown else report.table(rows))
-    pairs = len({pair for _, pair, _ in bench.measured})
-    print(f"\nThese are medians of {pairs} pairs. Page cache: {bench.control.describe()}.")
-    if args.against:
-        print(f"The column Kafka has the figures of {args.against}, so the targets do not apply.")
-    return status
+    try:
+        return publish(args.publish) if args.publish else measure(args)
+    except Failed as error:
+        say(str(error))
+        return 1
 
 
 if __name__ == "__main__":

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Mounts ext4 on a model of a cloud's network volume, until Ctrl-C or the end of standard input. It needs root.
 
-Every read or write of up to 256 KiB counts as one operation, and takes the latency. A completed write is durable, so the
-kernel sends no flushes. The program prints the loop device. A line "IOPS MB/S LATENCY_MS" changes the limits."""
+Every read or write of up to 256 KiB counts as one operation, and takes the latency. A completed write is durable, so
+the kernel sends no flushes. The program prints the loop device. A line "IOPS MB/S LATENCY_MS" changes the limits."""
 
 import argparse
 import contextlib
@@ -58,7 +58,8 @@ def counters(folder: Path) -> Counters | None:
 def why_unavailable() -> str | None:
     if os.geteuid() != 0:
         return "mounting a volume needs root"
-    return next((f"there is no {path}" for path in ("/dev/fuse", "/dev/loop-control") if not os.path.exists(path)), None)
+    missing = [path for path in ("/dev/fuse", "/dev/loop-control") if not os.path.exists(path)]
+    return f"there is no {missing[0]}" if missing else None
 
 
 class Volume:
