@@ -24,6 +24,7 @@ REPLICAS = 3
 DELETE_TOPICS = 20
 # By default, the files of a deleted topic would stay for a minute, and be removed during another measurement.
 PROMPT_DELETION = {"log.segment.delete.delay.ms": 1000}
+KAFKA_PROMPT_DELETION = PROMPT_DELETION | {"log.initial.task.delay.ms": 1000}
 
 
 class Certificates:
@@ -168,7 +169,7 @@ class Kafka(Cluster):
 
         def settings_of(port: int, controller_port: int) -> Mapping[str, object]:
             if not site.certificates:
-                return PROMPT_DELETION
+                return KAFKA_PROMPT_DELETION
             advertised = (f"PLAINTEXT://127.0.0.1:{port},SSL://127.0.0.1:{next(tls_ports)},"
                           f"INTERNAL://127.0.0.1:{free_port()}")
             return {
@@ -182,7 +183,7 @@ class Kafka(Cluster):
                 "ssl.keystore.location": site.certificates.server / "both.pem",
                 "ssl.truststore.type": "PEM",
                 "ssl.truststore.location": site.certificates.ca / "ca.crt",
-                **PROMPT_DELETION,
+                **KAFKA_PROMPT_DELETION,
             }
 
         self.put_on_volumes("kafka")
