@@ -12,9 +12,10 @@ def check_tables():
     saved = results.load(results.PUBLISHED)
     if saved:
         results.check_publishable(saved)
+    made_up = {"bulk": test_method.result_of("rate", [1], [1])}
     for name, fill in tables.PAGES.items():
         page = (ROOT / name).read_text()
-        check(fill(page, test_method.complete()) != page, f"other results would not change {name}")
+        check(fill(page, made_up) != page, f"other results would not change {name}")
         difference = "\n".join(difflib.unified_diff(page.splitlines(), fill(page, saved).splitlines(), lineterm=""))
         check(not difference, f"{name} differs from the saved results. Run `./dev bench production --publish "
                               f"{results.PUBLISHED.relative_to(ROOT)}`.\n{difference}")
