@@ -47,6 +47,10 @@ class File {
     const auto wrote = write_at(blocks, position);
     return wrote ? sync_data() : wrote;
   }
+  // write_through() also takes multiples of this size, which divides kBlock.
+  virtual std::size_t sector_size() const { return kBlock; }
+  // Returns the descriptor once write_through() has bypassed the page cache, and otherwise -1.
+  virtual int direct_handle() const { return -1; }
   // Sends what was written there on its way to the medium, and promises nothing. May block.
   virtual void start_write_back(std::uint64_t /*position*/, std::uint64_t /*length*/) {}
   virtual IoResult<void> truncate(std::uint64_t size) = 0;

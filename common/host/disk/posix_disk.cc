@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "common/host/descriptor.h"
+#include "common/host/disk/direct_io.h"
 
 namespace host {
 namespace {
@@ -60,6 +61,8 @@ class PosixFile final : public io::File {
     return check("fdatasync", path_, [&] { return fdatasync(file_.get()); });
   }
   io::IoResult<void> write_through(base::BytesView blocks, std::uint64_t position) override;
+  std::size_t sector_size() const override { return sector_size_of(file_.get()); }
+  int direct_handle() const override { return is_direct_ ? file_.get() : -1; }
   void start_write_back(std::uint64_t position, std::uint64_t length) override {
     // Without waiting, so a failure stays for the next sync to report.
     sync_file_range(file_.get(), static_cast<off64_t>(position), static_cast<off64_t>(length),
@@ -78,6 +81,7 @@ class PosixFile final : public io::File {
 
   const Descriptor file_;
   std::atomic<bool> direct_tried_{false};
+  std::atomic<bool> is_direct_{false};
   const std::string path_;
 };
 
@@ -129,18 +133,16 @@ io::IoResult<void> PosixFile::write_at(std::span<const base::BytesView> parts,
 }
 
 io::IoResult<void> PosixFile::write_through(base::BytesView blocks, std::uint64_t position) {
-  if (!direct_tried_.exchange(true)) fcntl(file_.get(), F_SETFL, O_DIRECT);
-  std::size_t room = blocks.size() + kBlock;
-  const auto memory = std::make_unique_for_overwrite<std::byte[]>(room);
-  void* aligned = memory.get();
-  std::memcpy(std::align(kBlock, blocks.size(), aligned, room), blocks.data(), blocks.size());
-  const iovec part{aligned, blocks.size()};
+  if (!direct_tried_.exchange(true)) is_direct_ = fcntl(file_.get(), F_SETFL, O_DIRECT) == 0;
+  const AlignedBytes aligned(blocks);
+  const iovec part{aligned.data(), blocks.size()};
   const ssize_t count = pwritev2(file_.get(), &part, 1, static_cast<off_t>(position), RWF_DSYNC);
   if (std::cmp_equal(count, blocks.size())) return {};
   if (count < 0 && errno != EINVAL && errno != EOPNOTSUPP && errno != EINTR) {
     return failure("write", path_, errno);
   }
   // The file system has larger blocks, or cannot do it.
+  is_direct_ = false;
   fcntl(file_.get(), F_SETFL, 0);
   return File::write_through(blocks, position);
 }

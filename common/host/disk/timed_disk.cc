@@ -138,6 +138,7 @@ class TimedFile final : public io::File {
   io::IoResult<void> sync_data() override {
     return threads_->call([file = inner_] { return file->sync_data(); });
   }
+  std::size_t sector_size() const override { return inner_->sector_size(); }
   io::IoResult<void> write_through(base::BytesView blocks, std::uint64_t position) override {
     return threads_->call([file = inner_, copy = base::Bytes(blocks.begin(), blocks.end()),
                            position] { return file->write_through(copy, position); });

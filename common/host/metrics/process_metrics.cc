@@ -83,8 +83,14 @@ void add_reactor_metrics(Metrics& metrics, const Reactor& reactor) {
                   stats.bytes_received);
   metrics.counter("moldau_network_sent_bytes_total", "Bytes sent.", {}, stats.bytes_sent);
   metrics.counter("moldau_reactor_turns_total", "Iterations of the event loops.", {}, stats.turns);
-  metrics.counter("moldau_reactor_wakes_total", "Times that another thread woke an event loop.", {},
-                  stats.posts_from_outside);
+  metrics.counter(
+      "moldau_reactor_async_writes_total",
+      "Durable writes that the event loops handed to the kernel without a worker thread.", {},
+      stats.async_writes);
+  metrics.counter(
+      "moldau_reactor_wakes_total",
+      "Times that another thread or the end of an asynchronous write woke an event loop.", {},
+      stats.posts_from_outside);
   metrics.histogram("moldau_reactor_turn_seconds",
                     "The time that one iteration kept an event loop busy.", {}, stats.turn_ns);
 }

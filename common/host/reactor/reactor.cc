@@ -24,6 +24,16 @@ void Reactor::blocking(Work work, Work done) {
       });
 }
 
+void Reactor::write_through(std::shared_ptr<io::File> file, base::Bytes blocks,
+                            std::uint64_t position, Written done) {
+  core_->async_writes().begin(std::move(file), std::move(blocks), position, std::move(done));
+}
+
+io::Executor& Reactor::nearest() {
+  const ReactorCore* own = ReactorCore::of_this_thread();
+  return own != nullptr ? own->self : *this;
+}
+
 base::Instant Reactor::now() const { return core_->now; }
 base::TimerWheel& Reactor::timers() { return core_->timers; }
 bool Reactor::here() const { return core_->here(); }

@@ -51,6 +51,7 @@ struct ReactorOptions {
 struct ReactorStats {
   base::Counter turns;
   base::Counter posts_from_outside;
+  base::Counter async_writes;  // These were handed to the kernel, and not to a worker.
   base::Counter bytes_received;
   base::Counter bytes_sent;
   base::Counter connections_accepted;
@@ -71,6 +72,9 @@ class Reactor final : public io::Executor, public io::Net {
   // io::Executor
   void post(Work work) override;
   void blocking(Work work, Work done) override;
+  void write_through(std::shared_ptr<io::File> file, base::Bytes blocks, std::uint64_t position,
+                     Written done) override;
+  io::Executor& nearest() override;
   base::Instant now() const override;
   base::TimerWheel& timers() override;
   bool here() const override;

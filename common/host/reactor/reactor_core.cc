@@ -46,6 +46,8 @@ ReactorCore::~ReactorCore() = default;
 
 // --- any thread
 
+const ReactorCore* ReactorCore::of_this_thread() { return current; }
+
 bool ReactorCore::here() const { return current == this; }
 
 void ReactorCore::post(io::Executor::Work work) {
@@ -189,6 +191,7 @@ void ReactorCore::turn() {
       static_cast<EventSource*>(event.data.ptr)->on_events(event.events);
     } else {
       stats.posts_from_outside.add();
+      async_writes_.collect();
     }
   }
   timers.advance(now);

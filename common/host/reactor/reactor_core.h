@@ -9,6 +9,7 @@
 
 #include "common/base/mutex.h"
 #include "common/host/descriptor.h"
+#include "common/host/reactor/async_writes.h"
 #include "common/host/reactor/reactor.h"
 #include "common/host/reactor/receive_buffer.h"
 #include "common/host/reactor/tcp_connection.h"
@@ -38,6 +39,7 @@ class ReactorCore {
 
   // Any thread.
   void post(io::Executor::Work work);
+  static const ReactorCore* of_this_thread();  // null on other threads
   bool here() const;
   void stop();
   void adopt(Descriptor socket, io::Net::Accept accept);
@@ -57,6 +59,8 @@ class ReactorCore {
   std::shared_ptr<TcpConnection> make_connection(Descriptor socket);
   void drop(TcpConnection& connection);
   void log(base::Diag::Level level, std::string_view message, const base::Diag::Details& details);
+
+  AsyncWrites& async_writes() { return async_writes_; }
 
   void run();
   void run_once();
@@ -86,6 +90,7 @@ class ReactorCore {
   base::Instant turn_end_;
   Descriptor epoll_;
   Descriptor wake_;  // eventfd
+  AsyncWrites async_writes_{self, wake_.get(), stats.async_writes};
   base::Mutex posted_mutex_;
   std::vector<io::Executor::Work> posted_ MOLDAU_GUARDED_BY(posted_mutex_);
   std::vector<io::Executor::Work> running_;

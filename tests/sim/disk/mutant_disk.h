@@ -96,6 +96,7 @@ class MutantDisk final : public io::Disk {
       return file_->reserve(position, length);
     }
     io::IoResult<std::uint64_t> size() const override { return file_->size(); }
+    std::size_t sector_size() const override { return file_->sector_size(); }
     int native_handle() const override { return file_->native_handle(); }
 
    private:

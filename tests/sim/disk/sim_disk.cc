@@ -101,6 +101,7 @@ class SimDisk::SimFile final : public io::File {
     return inode_->data.size();
   }
 
+  std::size_t sector_size() const override { return state_->traits->sector_size; }
   int native_handle() const override { return -1; }
 
  private:

@@ -48,6 +48,7 @@ struct DiskTraits {
   // Overwriting needs as much free space as it writes, as on btrfs.
   bool copies_on_write = false;
   std::uint64_t headroom_bytes = 0;
+  std::size_t sector_size = 512;
   // Folders on another file system, which sync_filesystem() leaves out: symbolic links or mounts.
   std::set<std::string> elsewhere;
 };
