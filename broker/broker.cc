@@ -319,6 +319,7 @@ void Broker::on_applied(const meta::ImagePtr& image, const meta::Delta& delta) {
   if (after.level() >= base::kJournalLevel) {
     for (const auto& directory : directories_->all()) {
       directory->journal().allow(static_cast<std::uint64_t>(config_.journal_bytes));
+      directory->flusher().limit_journal_writes(config_.journal_writes_per_second_max);
     }
   }
   if (seams_.set_threads && !delta.broker_configs.empty()) {

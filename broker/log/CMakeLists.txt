@@ -7,7 +7,8 @@ moldau_library(broker_log
     directories/log_directory_remove.cc directories/log_directory_space.cc directories/log_directory_sync.cc
     directories/log_health.cc directories/offset_checkpoint.cc directories/partition_metadata.cc
     directories/partition_name.cc durability/failed_sync.cc durability/flush_batch.cc durability/flusher.cc
-    durability/flusher_maintenance.cc durability/journal.cc durability/journal_format.cc durability/journal_halves.cc
+    durability/flusher_journal.cc durability/flusher_maintenance.cc durability/journal.cc
+    durability/journal_format.cc durability/journal_halves.cc
     durability/journal_replay.cc durability/log_flush.cc durability/sync_scope.cc durability/upkeep.cc
     recovery/recovery.cc recovery/recovery_indexes.cc recovery/recovery_debt.cc recovery/recovery_extent.cc
     recovery/recovery_scan.cc recovery/scrubber.cc retention/remote_time.cc

@@ -182,9 +182,9 @@ void LockedPartition::after_write(std::uint64_t bytes, bool rolled) {
       // Who waits, for the commit or to read, asks for a sync itself; the rest is synced in its
       // time, without a bound in bytes: it was promised to nobody.
       if (waiters.has_consumer()) return request_durable();
-      return flusher->schedule(partition.shared_from_this(), 0);
+      return flusher->schedule(partition.shared_from_this(), 0, log->fits_journal());
     case config::Durability::kInterval:
-      return flusher->schedule(partition.shared_from_this(), bytes);
+      return flusher->schedule(partition.shared_from_this(), bytes, log->fits_journal());
     case config::Durability::kReplicated:
       return;
   }

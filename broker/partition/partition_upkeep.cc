@@ -43,11 +43,14 @@ void Partition::await_uncut(base::Lock& lock) {
 
 void Partition::flushed(const FlushBatch& batch, const io::IoResult<void>& result) {
   LockedPartition locked(*this);
-  await_uncut(locked.lock_);
+  if (result && !batch.for_journal) await_uncut(locked.lock_);
   CHECK(works_under_way_ > 0);
   work_ended_locked();
   if (state_.closed() != ErrorCode::kNone) return;  // every waiter has been told
-  if (result) {
+  if (result && state_.is_truncating()) {
+    // This is an executor's thread, so a worker has to wait for the cut instead.
+    flusher_->request_sync(shared_from_this());
+  } else if (result) {
     log_->mark_flushed(batch);
     if (batch.for_journal && log_->wants_upkeep()) flusher_->request_sync(shared_from_this());
     // What rolled while earlier indexes were being written needs another flush, also if nothing

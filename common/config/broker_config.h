@@ -95,6 +95,7 @@ struct BrokerConfig {
   std::int32_t link_fetch_max_bytes = 0;
   std::int32_t disk_timeout_ms = 0;
   std::int32_t journal_bytes = 0;
+  std::int32_t journal_writes_per_second_max = 0;
   bool rack_aware_reads = false;                // replica.selector.class sends consumers nearby
   std::vector<Voter> controller_quorum_voters;  // empty: the controller is in this process
   std::string data_dir;

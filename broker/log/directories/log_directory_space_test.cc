@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/log/directories/test_directory.h"
+#include "broker/log/durability/test_journal.h"
 #include "broker/log/retention/retention.h"
 
 namespace broker {
@@ -50,7 +51,7 @@ class FullDirectoryTest : public test::DirectoryTest {
     journal.allow(16 << 10);
     ASSERT_TRUE(journal.maintain() && append(log));
     const FlushBatch batch = log.take_unjournaled().value();
-    ASSERT_EQ(journal.write({&batch, 1}, journal.release_count()), true);
+    ASSERT_EQ(test::write_to(journal, {&batch, 1}), true);
   }
   std::int64_t recovered_end() {
     return directory->open_partition({"t", 0}, {}, 0).value().log->end_offset().value();

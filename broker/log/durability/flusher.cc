@@ -23,26 +23,28 @@ Flusher::~Flusher() {
 }
 
 void Flusher::request_sync(std::shared_ptr<Flushable> partition) {
-  request(By::kSync, std::move(partition));
-}
-
-void Flusher::request_small(std::shared_ptr<Flushable> partition) {
-  const Journal* journal = options_.journal;
-  request(journal != nullptr && journal->is_ready() ? By::kJournal : By::kSync,
-          std::move(partition));
-  if (journal != nullptr) maintain_journal();
-}
-
-void Flusher::request(By by, std::shared_ptr<Flushable> partition) {
   {
     base::Lock lock(mutex_);
-    Lane& to = lane(by);
-    if (is_over_locked() || !to.waiting_set.insert(partition.get()).second) return;
-    scheduled_.erase(partition.get());
-    to.waiting.push_back(std::move(partition));
-    if (!start_worker_locked(to.running)) return;
+    // The round that has the partition takes it again when it ends.
+    const bool is_syncing = syncing_.contains(partition.get());
+    if (!add_locked(syncs_, std::move(partition)) || is_syncing || !start_sync_locked()) return;
   }
-  wake([this, by] { run_rounds(by); });
+  wake([this] { run_sync_rounds(); });
+}
+
+// A worker that has not begun yet takes all that waits, so it needs no second one.
+bool Flusher::start_sync_locked() {
+  if (syncs_.running == options_.sync_rounds_max || std::exchange(is_sync_due_, true)) return false;
+  ++syncs_.running;
+  ++workers_;
+  return true;
+}
+
+bool Flusher::add_locked(Lane& lane, std::shared_ptr<Flushable> partition) {
+  if (is_over_locked() || !lane.waiting_set.insert(partition.get()).second) return false;
+  scheduled_.erase(partition.get());
+  lane.waiting.push_back(std::move(partition));
+  return true;
 }
 
 bool Flusher::start_worker_locked(bool& running) {
@@ -51,7 +53,8 @@ bool Flusher::start_worker_locked(bool& running) {
   return true;
 }
 
-void Flusher::schedule(std::shared_ptr<Flushable> partition, std::uint64_t appended_bytes) {
+void Flusher::schedule(std::shared_ptr<Flushable> partition, std::uint64_t appended_bytes,
+                       bool fits_journal) {
   bool arm = false;
   {
     base::Lock lock(mutex_);
@@ -63,6 +66,7 @@ void Flusher::schedule(std::shared_ptr<Flushable> partition, std::uint64_t appen
     if (stopped_ && appended_bytes == 0) return;
     Scheduled& scheduled = scheduled_[partition.get()];
     scheduled.bytes += appended_bytes;
+    scheduled.fits_journal = scheduled.fits_journal && fits_journal;
     if (!scheduled.partition) scheduled.partition = partition;
     if (!stopped_ && scheduled.bytes < options_.interval_bytes) {
       arm = !std::exchange(timer_wanted_, true);
@@ -78,45 +82,56 @@ void Flusher::arm_timer() {
   if (!stopped_) home_.timers().set(timer_, home_.now() + options_.interval);
 }
 
+// A sync costs the disk an operation for each file, and the journal only one for all of them.
 void Flusher::on_interval() {
-  bool start = false;
+  Partitions small;
+  bool starts_sync = false;
+  bool wants_journal = false;
   {
     base::Lock lock(mutex_);
     timer_wanted_ = false;
-    for (auto& [key, scheduled] : scheduled_) {
-      syncs_.waiting_set.insert(key);
-      syncs_.waiting.push_back(std::move(scheduled.partition));
+    const bool has_journal = options_.journal != nullptr && options_.journal->is_ready();
+    for (auto& [key, due] : std::exchange(scheduled_, {})) {
+      wants_journal = wants_journal || due.fits_journal;
+      if (has_journal && due.fits_journal) {
+        small.push_back(std::move(due.partition));
+      } else {
+        starts_sync = add_locked(syncs_, std::move(due.partition)) || starts_sync;
+      }
     }
-    scheduled_.clear();
-    if (!syncs_.waiting.empty()) start = start_worker_locked(syncs_.running);
+    starts_sync = starts_sync && start_sync_locked();
   }
-  if (start) wake([this] { run_rounds(By::kSync); });
+  if (starts_sync) wake([this] { run_sync_rounds(); });
+  for (auto& partition : small) request_small(std::move(partition));
+  if (wants_journal && options_.journal != nullptr) maintain_journal();
 }
 
 void Flusher::wake(io::Executor::Work work) {
   home_.blocking(std::move(work), [this] { worker_ended(); });
 }
 
+// The kernel reports a failure to only one of two syncs of a file, so they must not overlap.
+Flusher::Partitions Flusher::take_for_sync(const Partitions& ended) {
+  base::Lock lock(mutex_);
+  if (ended.empty()) is_sync_due_ = false;
+  for (const auto& partition : ended) syncing_.erase(partition.get());
+  Partitions taken;
+  for (auto& partition : std::exchange(syncs_.waiting, {})) {
+    const bool is_free = syncing_.insert(partition.get()).second;
+    if (is_free) syncs_.waiting_set.erase(partition.get());
+    (is_free ? taken : syncs_.waiting).push_back(std::move(partition));
+  }
+  if (taken.empty()) --syncs_.running;
+  return taken;
+}
+
 // Rounds follow each other on the worker: no hop to the home thread in between.
-void Flusher::run_rounds(By by) {
-  while (true) {
-    Partitions partitions;
-    {
-      base::Lock lock(mutex_);
-      Lane& from = lane(by);
-      if (from.waiting.empty()) {
-        from.running = false;
-        return;
-      }
-      partitions.swap(from.waiting);
-      from.waiting_set.clear();
-    }
-    if (health_.failed()) {
-      for (const auto& partition : partitions) refuse(partition);
-    } else if (by == By::kJournal) {
-      run_journal_round(partitions);
+void Flusher::run_sync_rounds() {
+  for (Partitions round = take_for_sync({}); !round.empty(); round = take_for_sync(round)) {
+    if (!health_.failed()) {
+      run_round(round);
     } else {
-      run_round(partitions);
+      for (const auto& partition : round) refuse(partition);
     }
   }
 }
@@ -142,43 +157,6 @@ void Flusher::count_round(std::size_t partitions, base::Instant began) {
   const auto took = now() - began;
   base::Lock lock(mutex_);
   stats_.sync_ns.record(static_cast<std::uint64_t>(std::max<std::int64_t>(took.count(), 0)));
-}
-
-void Flusher::run_journal_round(const Partitions& partitions) {
-  constexpr std::int64_t kSmallRangeBytes = 32 << 20;
-  const std::uint64_t release_count = options_.journal->release_count();
-  Partitions taken;
-  std::vector<FlushBatch> batches;
-  for (const auto& partition : partitions) {
-    auto batch = partition->take_unjournaled(*this);
-    // The journal is emptied after a sync of the file system.
-    if (batch && is_covered(batch->directory)) {
-      taken.push_back(partition);
-      batches.push_back(std::move(*batch));
-    } else {
-      if (batch) partition->flushed({}, {});
-      request_sync(partition);
-    }
-  }
-  const auto began = now();
-  const auto wrote = options_.journal->write(batches, release_count);
-  if (!wrote) stats_.failures.fetch_add(1, std::memory_order_relaxed);
-  if (wrote == true && !std::ranges::all_of(batches, &FlushBatch::nothing_to_sync)) {
-    count_round(taken.size(), began);
-    stats_.journal_rounds.fetch_add(1, std::memory_order_relaxed);
-    small_range_bytes_left_.store(kSmallRangeBytes, std::memory_order_relaxed);
-  }
-  for (std::size_t i = 0; i < taken.size(); ++i) {
-    if (wrote == true) {
-      taken[i]->flushed(batches[i], {});
-    } else if (wrote) {
-      taken[i]->flushed({}, {});
-      request_sync(taken[i]);
-    } else {
-      taken[i]->flushed({}, std::unexpected(wrote.error()));
-    }
-  }
-  maintain_journal();
 }
 
 void Flusher::run_round(const Partitions& partitions) {
@@ -214,6 +192,11 @@ void Flusher::sync_round(std::vector<FlushBatch>& batches,
     stats_.whole_filesystem_rounds.fetch_add(1, std::memory_order_relaxed);
     whole = disk_.sync_filesystem(path_);
     note(*whole);
+  } else if (batches.size() > 1) {
+    // The disk writes all files at once, and one commit of the file system then serves them all.
+    for (const FlushBatch& batch : batches) {
+      for (const auto& data : batch.data) data.file->start_write_back(0, data.size);
+    }
   }
   for (std::size_t i = 0; i < batches.size(); ++i) {
     if (whole && is_covered(batches[i].directory)) {
@@ -227,7 +210,6 @@ void Flusher::sync_round(std::vector<FlushBatch>& batches,
   }
 }
 
-// Home thread, once for each worker.
 void Flusher::worker_ended() {
   std::move_only_function<void()> done;
   {
@@ -235,11 +217,13 @@ void Flusher::worker_ended() {
     --workers_;
     if (workers_ == 0 && stopped_) done = std::exchange(on_stopped_, nullptr);
   }
-  if (done) done();
+  if (done) home_.post(std::move(done));
 }
 
 void Flusher::abandon() {
   // A partition may have moved on, and must not outlive the directory that it is in now.
+  round_ = {};
+  round_timer_.cancel();
   Lane syncs;
   Lane smalls;
   std::unordered_map<Flushable*, Scheduled> scheduled;

@@ -1,12 +1,15 @@
 // Group commit over one log directory, in two lanes that do not wait for each other. In each, a
-// request starts a round at once when none runs; requests that come meanwhile share the next one.
-// Small appends take one write to the journal. The rest is synced file by file or, when there are
-// many, by one sync of the file system. A failure takes the directory out of service (LogHealth),
-// fails everybody who waits, and is never retried.
+// request starts a round at once if the lane has room, and otherwise shares the next one. So the
+// slower the disk is, the fewer rounds there are.
 //
-// Thread-safe; may be called with a partition's lock held, and calls partitions without its own.
-// Blocking work runs through the home executor's blocking(); docs/decisions/0006-flush.md has the
-// figures behind the constants.
+// - Small appends take one write to the journal. The executor of the round's first request prepares
+//   it and hands it to the kernel, so no other thread is woken (flusher_journal.cc).
+// - The rest is synced on worker threads, file by file or, when there are many, by one sync of the
+//   file system. Rounds overlap, but never have the same partition.
+//
+// A failure takes the directory out of service (LogHealth), fails everybody who waits, and is never
+// retried. The class is thread-safe. It may be called with a partition's lock held, and calls
+// partitions without its own. docs/decisions/0006-flush.md has the reasons for the constants.
 #pragma once
 
 #include <atomic>
@@ -35,8 +38,9 @@ namespace broker {
 class Flusher;
 class SyncScope;
 
-// What can be flushed: a partition, which puts its own lock around its log. All calls come on a
-// worker thread of blocking(), never while the flusher's own lock is held.
+// What can be flushed: a partition, which puts its own lock around its log. No call comes while
+// the flusher's own lock is held. Calls about the journal, and refused(), may come on an executor's
+// thread and must not block.
 class Flushable {
  public:
   virtual ~Flushable() = default;
@@ -55,6 +59,9 @@ class Flushable {
 struct FlusherOptions {
   // From this many dirty files or upkeeps on, sync_filesystem() replaces syncing file by file.
   std::size_t whole_filesystem_from = 40;
+  // So many rounds may sync files at once. The disk then has data to write while one round waits
+  // for the file system's own journal.
+  std::size_t sync_rounds_max = 2;
   // Bounds of schedule(): moldau.durability=interval.
   base::Duration interval = std::chrono::milliseconds(100);
   std::uint64_t interval_bytes = 256 << 10;
@@ -91,8 +98,12 @@ class Flusher {
   // The same for a log that fits the journal, whether there is one or not.
   void request_small(std::shared_ptr<Flushable> partition);
   // Asks for the same within Options::interval, or sooner once interval_bytes have been appended
-  // since. `appended_bytes` is what this call's append added.
-  void schedule(std::shared_ptr<Flushable> partition, std::uint64_t appended_bytes);
+  // since. `appended_bytes` is what this call's append added. The journal is used if every call
+  // since the last round has said that the log fits it.
+  void schedule(std::shared_ptr<Flushable> partition, std::uint64_t appended_bytes,
+                bool fits_journal = false);
+  // From now on, the journal is written at most this often. 0 removes the limit.
+  void limit_journal_writes(std::int32_t per_second) { journal_writes_per_second_ = per_second; }
   // Steady write-back, so that no sync finds a flood. Ranges are small while the journal is in use,
   // as its writes queue behind them, and large otherwise, which is cheaper.
   std::uint64_t write_back_bytes() const;
@@ -110,19 +121,30 @@ class Flusher {
   struct Scheduled {
     std::shared_ptr<Flushable> partition;
     std::uint64_t bytes = 0;
+    bool fits_journal = true;
   };
   struct Lane {
     Partitions waiting;
     std::unordered_set<Flushable*> waiting_set;
-    bool running = false;
+    std::size_t running = 0;
   };
-  enum class By : std::uint8_t { kSync, kJournal };
-  Lane& lane(By by) MOLDAU_REQUIRES(mutex_) { return by == By::kSync ? syncs_ : smalls_; }
-  void request(By by, std::shared_ptr<Flushable> partition);
+  // These are the partitions of the journal's round, with what was taken from each.
+  struct JournalRound {
+    Partitions partitions;
+    std::vector<FlushBatch> batches;
+    base::Instant began;
+  };
+  bool add_locked(Lane& lane, std::shared_ptr<Flushable> partition) MOLDAU_REQUIRES(mutex_);
+  bool start_sync_locked() MOLDAU_REQUIRES(mutex_);
   void wake(io::Executor::Work work);  // any thread, without the lock
-  void run_rounds(By by);              // worker thread
+  Partitions take_for_sync(const Partitions& ended);
+  void run_sync_rounds();  // worker thread
   void run_round(const Partitions& partitions);
-  void run_journal_round(const Partitions& partitions);
+  // These are in flusher_journal.cc.
+  void begin_journal_round_when_due(io::Executor& here);
+  void begin_journal_round(io::Executor& here);
+  void take_for_journal(Partitions partitions);
+  void end_journal_round(const io::IoResult<bool>& wrote);
   bool is_covered(const std::string& folder) const;
   base::Instant now() const;
   void count_round(std::size_t partitions, base::Instant began);
@@ -137,7 +159,7 @@ class Flusher {
   void refuse(const std::shared_ptr<Flushable>& partition);
   void arm_timer();     // home thread
   void on_interval();   // home thread
-  void worker_ended();  // home thread
+  void worker_ended();  // any thread
 
   io::Disk& disk_;
   const std::string path_;
@@ -147,21 +169,29 @@ class Flusher {
   Stats stats_;
   // This many more bytes are written back in small ranges.
   std::atomic<std::int64_t> small_range_bytes_left_{0};
+  std::atomic<std::int32_t> journal_writes_per_second_{0};
+  // Only the executor that runs the journal's round uses these.
+  JournalRound round_;
+  base::Instant next_round_due_{};
+  base::Timer round_timer_;
 
   base::Mutex mutex_;
   Lane syncs_ MOLDAU_GUARDED_BY(mutex_);
   Lane smalls_ MOLDAU_GUARDED_BY(mutex_);
+  std::unordered_set<Flushable*> syncing_ MOLDAU_GUARDED_BY(mutex_);
+  io::Executor* next_journal_executor_ MOLDAU_GUARDED_BY(mutex_) = nullptr;
   std::unordered_map<Flushable*, Scheduled> scheduled_ MOLDAU_GUARDED_BY(mutex_);
   std::vector<std::shared_ptr<Upkeep>> upkeeps_ MOLDAU_GUARDED_BY(mutex_);
   std::vector<WrittenRange> ranges_ MOLDAU_GUARDED_BY(mutex_);
   std::uint64_t ranges_bytes_ MOLDAU_GUARDED_BY(mutex_) = 0;
+  bool is_sync_due_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool write_back_running_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool maintaining_journal_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool upkeep_running_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool timer_wanted_ MOLDAU_GUARDED_BY(mutex_) = false;
   bool stopped_ MOLDAU_GUARDED_BY(mutex_) = false;
-  std::size_t workers_ MOLDAU_GUARDED_BY(mutex_) =
-      0;  // calls of blocking() whose second half has not run
+  // This counts the calls of blocking() whose second half has not run, and the journal's round.
+  std::size_t workers_ MOLDAU_GUARDED_BY(mutex_) = 0;
   std::move_only_function<void()> on_stopped_ MOLDAU_GUARDED_BY(mutex_);
   base::Timer timer_;  // home thread
 };

@@ -124,6 +124,24 @@ TEST_F(FlusherTest, RequestsDuringARoundShareTheNext) {
   EXPECT_EQ(log->durable_end(), base::Offset(3));
 }
 
+// Goal: a second round need not wait for the first, but never syncs the same file meanwhile.
+// Method: both partitions ask while the first round is under way, and the second worker runs then.
+TEST_F(FlusherTest, RoundsOverlapButShareNoPartition) {
+  const auto other = std::make_shared<Partition>(*log);
+  partition->on_take = [&] {
+    partition->on_take = nullptr;
+    flusher->request_sync(partition);
+    EXPECT_TRUE(executor.workers.empty());
+    flusher->request_sync(other);
+    EXPECT_TRUE(executor.run_worker());
+    EXPECT_EQ(other->rounds, 1);
+    EXPECT_EQ(partition->rounds, 0);
+  };
+  flusher->request_sync(partition);
+  executor.run_all();
+  EXPECT_EQ(partition->rounds, 2);
+}
+
 // Goal: upkeep comes after the answer, not before. Method: look at the log between the two workers.
 TEST_F(FlusherTest, UpkeepComesAfterTheAnswer) {
   append({{}});
@@ -257,6 +275,44 @@ TEST_F(FlusherWithJournalTest, SmallAppendsDoNotWaitForASync) {
   EXPECT_EQ(log->durable_end(), base::Offset(2));
   EXPECT_EQ(flusher->stats().journal_rounds.load(), 1u);
   executor.workers = std::move(slow_sync);
+}
+
+// Goal: however slow the disk is, one write is in flight, and the next has all that came meanwhile.
+TEST_F(FlusherWithJournalTest, AppendsDuringAWriteShareTheNext) {
+  append_small();
+  for (int i = 0; i < 10; ++i) {
+    while (executor.run_posted()) {
+    }
+    EXPECT_EQ(executor.workers.size(), 1u);
+    append_small();
+  }
+  EXPECT_EQ(log->durable_end(), base::Offset(1));
+  executor.run_all();
+  EXPECT_EQ(log->durable_end(), base::Offset(12));
+  EXPECT_EQ(flusher->stats().journal_rounds.load(), 2u);
+}
+
+TEST_F(FlusherWithJournalTest, WritesStayWithinTheirLimit) {
+  flusher->limit_journal_writes(50);
+  for (int i = 0; i < 200; ++i) {
+    append_small();
+    executor.pass(std::chrono::milliseconds(5));
+  }
+  executor.pass(std::chrono::milliseconds(20));
+  EXPECT_EQ(log->durable_end(), log->end_offset());
+  EXPECT_GE(flusher->stats().journal_rounds.load(), 50u);
+  EXPECT_LE(flusher->stats().journal_rounds.load(), 52u);
+}
+
+TEST_F(FlusherWithJournalTest, ScheduledAppendsUseTheJournalIfAllFit) {
+  for (const bool fits : {true, false}) {
+    append({{}});
+    flusher->schedule(partition, 0, fits);
+    flusher->schedule(partition, 0, true);
+    executor.pass(std::chrono::milliseconds(110));
+    EXPECT_EQ(log->durable_end(), log->end_offset());
+    EXPECT_EQ(flusher->stats().journal_rounds.load(), 1u);
+  }
 }
 
 TEST_F(FlusherWithJournalTest, TheJournalIsRecycledByItself) {

@@ -12,7 +12,6 @@ namespace broker {
 namespace {
 
 constexpr std::uint64_t kBlock = io::File::kBlock;
-constexpr std::uint64_t kFrameMax = 2 << 20;
 constexpr std::uint64_t kShareOfFreeSpace = 32;  // a journal never fills a disk
 
 std::string_view name_in(std::string_view path) { return path.substr(path.rfind('/') + 1); }
@@ -58,8 +57,8 @@ io::IoResult<void> Journal::fail_directory_on_error(io::IoResult<void> result) {
   return result;
 }
 
-io::IoResult<bool> Journal::write(std::span<const FlushBatch> batches,
-                                  std::uint64_t releases_seen) {
+std::optional<Journal::Frame> Journal::prepare(std::span<const FlushBatch> batches,
+                                               std::uint64_t releases_seen) {
   std::uint64_t size = 0;
   for (const FlushBatch& batch : batches) {
     CHECK(batch.for_journal);
@@ -68,8 +67,8 @@ io::IoResult<bool> Journal::write(std::span<const FlushBatch> batches,
       size += data.size - data.from;
     }
   }
-  if (size == 0) return true;
-  if (size > kFrameMax) return false;
+  if (size == 0) return Frame{};
+  if (size > kFrameMax) return std::nullopt;
   if (read_back_.size() < size) read_back_.resize(size);
   base::MutableBytes room(read_back_);
   std::vector<JournalEntry> entries;
@@ -77,7 +76,7 @@ io::IoResult<bool> Journal::write(std::span<const FlushBatch> batches,
     for (const auto& data : batch.data) {
       const base::MutableBytes bytes = room.first(data.size - data.from);
       room = room.subspan(bytes.size());
-      if (!read_back(data, bytes)) return false;
+      if (!read_back(data, bytes)) return std::nullopt;
       entries.push_back({.folder = name_in(batch.directory),
                          .segment = data.segment,
                          .position = data.from,
@@ -85,8 +84,8 @@ io::IoResult<bool> Journal::write(std::span<const FlushBatch> batches,
     }
   }
   base::Lock lock(mutex_);
-  if (!ready_ || releases_seen != release_count_ || health_.failed()) return false;
-  return write_frame(entries);
+  if (!ready_ || releases_seen != release_count_ || health_.failed()) return std::nullopt;
+  return add_frame(entries);
 }
 
 // These hold after any failure too, and depend on nothing that was read from the disk.
@@ -100,8 +99,8 @@ void Journal::check_invariants() const {
   }
   // Frames that are not retired are never overwritten, and never forgotten.
   CHECK(must_retire_ == (halves_[1 - active_half_].used > 0));
-  // The next write repeats the part of its first block that is in use.
-  CHECK(blocks_.size() >= halves_[active_half_].used % kBlock);
+  // The next write repeats the part of its first sector that is in use.
+  CHECK(last_sector_.size() >= halves_[active_half_].used % sector_size_);
 }
 
 bool Journal::switch_halves() {
@@ -112,36 +111,60 @@ bool Journal::switch_halves() {
   return true;
 }
 
-io::IoResult<bool> Journal::write_frame(std::span<const JournalEntry> entries) {
+std::optional<Journal::Frame> Journal::add_frame(std::span<const JournalEntry> entries) {
   CHECK(ready_ && !entries.empty());
   check_invariants();
   const std::uint64_t size = journal_frame_size(entries);
-  if (size > half_size_) return false;
-  if (halves_[active_half_].used + size > half_size_ && !switch_halves()) return false;
+  if (size > half_size_) return std::nullopt;
+  if (halves_[active_half_].used + size > half_size_ && !switch_halves()) return std::nullopt;
   Half& half = halves_[active_half_];
   if (half.used == 0) ++generation_;
-  const std::uint64_t kept = half.used % kBlock;
-  const std::uint64_t position = active_half_ * half_size_ + half.used - kept;
-  blocks_.resize(kept);
-  append_journal_frame(blocks_, generation_, entries);
-  const std::uint64_t whole = blocks_.size() / kBlock * kBlock;
-  blocks_.resize((blocks_.size() + kBlock - 1) / kBlock * kBlock);
+  const std::uint64_t kept = half.used % sector_size_;
+  Frame frame{.file = file_,
+              .position = active_half_ * half_size_ + half.used - kept,
+              .generation = generation_,
+              .is_in_first_block = half.used < kBlock};
+  base::Bytes& sectors = frame.sectors;
+  sectors.reserve(kept + size + sector_size_);
+  sectors.assign(last_sector_.begin(), last_sector_.begin() + static_cast<std::ptrdiff_t>(kept));
+  append_journal_frame(sectors, generation_, entries);
+  last_sector_.assign(sectors.end() - static_cast<std::ptrdiff_t>(sectors.size() % sector_size_),
+                      sectors.end());
+  sectors.resize((sectors.size() + sector_size_ - 1) / sector_size_ * sector_size_);
   // The write is aligned, as direct I/O requires, and stays inside the active half.
-  CHECK(position % kBlock == 0);
-  CHECK(position + blocks_.size() <= (active_half_ + 1) * half_size_);
+  CHECK(frame.position % sector_size_ == 0);
+  CHECK(frame.position + sectors.size() <= (active_half_ + 1) * half_size_);
   // A write that fails may still have reached the disk, so its entries are recorded first.
   for (const JournalEntry& entry : entries) {
     if (!half.oldest_segments.contains(entry.folder))
       half.oldest_segments.emplace(entry.folder, entry.segment);
   }
   half.used += size;
-  if (auto wrote = file_->write_through(blocks_, position); !wrote) {
-    half.used = half_size_;  // a replay would not find later frames
-    if (is_full_disk(wrote.error())) return false;
-    return std::unexpected(fail_directory_on_error(wrote).error());
+  return frame;
+}
+
+// The half may have been retired since the frame was prepared. Its sync has then made the batches
+// durable, and the frame would replace the mark. Behind the first block, a late frame is harmless.
+io::IoResult<void> Journal::write_first(const Frame& frame) {
+  base::Lock lock(first_block_mutex_);
+  if (retired_generation_ == frame.generation) return {};
+  return frame.file->write_through(frame.sectors, frame.position);
+}
+
+io::IoResult<bool> Journal::finish(std::uint64_t generation, const io::IoResult<void>& wrote) {
+  if (wrote) return true;
+  {
+    base::Lock lock(mutex_);
+    // A replay would not find later frames in this half.
+    if (Half& half = halves_[active_half_]; generation == generation_ && half.used > 0)
+      half.used = half_size_;
   }
-  blocks_.erase(blocks_.begin(), blocks_.begin() + static_cast<std::ptrdiff_t>(whole));
-  return true;
+  if (is_full_disk(wrote.error())) return false;
+  io::IoError error = wrote.error();
+  if (!error.what.contains(kJournalFile))
+    error.what = directory_ + std::string(kJournalFile) + ": " + error.what;
+  health_.fail(error);
+  return std::unexpected(error);
 }
 
 io::IoResult<void> Journal::maintain() {
@@ -175,11 +198,13 @@ io::IoResult<void> Journal::create() {
     for (const std::string& each : {fresh, path}) (void)disk_.remove(each);
     return {};
   }
+  const std::size_t sector_size = (*file)->sector_size();
   base::Lock lock(mutex_);
   // A removal that fails takes the directory offline, so no file is created after one.
   CHECK(file_ == nullptr && halves_[0].used == 0 && halves_[1].used == 0);
   file_ = std::move(*file);
   half_size_ = half;
+  sector_size_ = sector_size;
   ready_ = true;
   check_invariants();
   return {};
@@ -193,23 +218,34 @@ io::IoResult<void> Journal::sync_logs() {
   return {};
 }
 
+io::IoResult<void> Journal::mark_empty(io::File& file, std::uint64_t position,
+                                       std::uint64_t generation) {
+  base::Bytes block(kBlock);
+  mark_journal_half_empty(block, generation);
+  base::Lock lock(first_block_mutex_);
+  retired_generation_ = generation;
+  return file.write_through(block, position);
+}
+
 io::IoResult<void> Journal::retire() {
   if (!must_retire_) return {};
   if (auto synced = sync_logs(); !synced) return synced;
-  {
-    base::Lock lock(mutex_);
-    // The halves cannot have switched during the sync, so it covered all of the inactive half.
-    CHECK(must_retire_);
-    check_invariants();
-    base::Bytes block(kBlock);
-    mark_journal_half_empty(block, halves_[active_half_].used == 0 ? generation_ : generation_ - 1);
-    auto wrote = file_->write_through(block, (1 - active_half_) * half_size_);
-    if (wrote) {
-      halves_[1 - active_half_] = {};
-      must_retire_ = false;
-    }
-    if (wrote || !is_full_disk(wrote.error())) return wrote;
+  base::Lock lock(mutex_);
+  // The halves cannot have switched during the sync, so it covered all of the inactive half.
+  CHECK(must_retire_);
+  check_invariants();
+  const std::uint64_t generation = halves_[active_half_].used == 0 ? generation_ : generation_ - 1;
+  const std::uint64_t position = (1 - active_half_) * half_size_;
+  const std::shared_ptr<io::File> file = file_;
+  lock.unlock();
+  const auto wrote = mark_empty(*file, position, generation);
+  if (wrote) {
+    lock.lock();
+    halves_[1 - active_half_] = {};
+    must_retire_ = false;
+    return {};
   }
+  if (!is_full_disk(wrote.error())) return wrote;
   // Some file systems need space to overwrite, and topics must be deletable when there is none.
   lacks_space_ = true;
   return remove();

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -41,6 +42,8 @@ class Journal {
   // The most bytes that one log may add to one journal write. Above this size, a sync of the log's
   // file is cheaper than writing the bytes twice.
   static constexpr std::uint64_t kAppendMax = 64 << 10;
+  // The most bytes of all logs in one write.
+  static constexpr std::uint64_t kFrameMax = 2 << 20;
 
   // `secret` must be random, so that clients cannot make records look like frames.
   Journal(io::Disk& disk, std::string directory, LogHealth& health, std::uint64_t secret);
@@ -52,16 +55,30 @@ class Journal {
   bool needs_maintenance() const {
     return ready_ ? must_retire_.load() : is_allowed() && !lacks_space_;
   }
-  // The caller reads this before it takes batches from their logs, and passes it to write().
+  // The caller reads this before it takes batches from their logs, and passes it to prepare().
   std::uint64_t release_count() const { return release_count_; }
 
-  // Makes batches from Log::take_unjournaled() durable. If this returns false, none of them is, and
-  // the caller must sync their files instead. Only one thread may call this at a time.
-  io::IoResult<bool> write(std::span<const FlushBatch> batches, std::uint64_t releases_seen);
+  // The caller writes these bytes with File::write_through(), and then calls finish().
+  struct Frame {
+    std::shared_ptr<io::File> file;
+    base::Bytes sectors;  // This is empty if the batches are durable already.
+    std::uint64_t position = 0;
+    std::uint64_t generation = 0;
+    // Retiring a half overwrites its first block, so write_first() must write such a frame.
+    bool is_in_first_block = false;
+  };
+  // Prepares the write that makes batches from Log::take_unjournaled() durable. If this returns
+  // nothing, the caller must sync their files instead. Only one frame may be in flight.
+  std::optional<Frame> prepare(std::span<const FlushBatch> batches, std::uint64_t releases_seen);
+  // Takes the result of the write. If this returns false, the caller must sync the files instead.
+  io::IoResult<bool> finish(std::uint64_t generation, const io::IoResult<void>& wrote);
+
+  // The others block.
+  io::IoResult<void> write_first(const Frame& frame);
   // Creates the file, or retires a half that is full.
   io::IoResult<void> maintain();
   // Retires the entries of the log at the path `folder`, if any is for a segment that begins below
-  // `below`. Afterwards write() declines all batches that were taken before this call.
+  // `below`. Afterwards prepare() declines all batches that were taken before this call.
   io::IoResult<void> release(std::string_view folder, base::Offset below = base::Offset(INT64_MAX));
   // Retires all entries. If the disk had no space for the file, maintain() tries again.
   io::IoResult<void> recycle();
@@ -73,12 +90,13 @@ class Journal {
     std::uint64_t used = 0;
     std::map<std::string, base::Offset, std::less<>> oldest_segments;  // by folder
   };
-  io::IoResult<bool> write_frame(std::span<const JournalEntry> entries) MOLDAU_REQUIRES(mutex_);
+  std::optional<Frame> add_frame(std::span<const JournalEntry> entries) MOLDAU_REQUIRES(mutex_);
   void check_invariants() const MOLDAU_REQUIRES(mutex_);
   bool switch_halves() MOLDAU_REQUIRES(mutex_);
   io::IoResult<void> create() MOLDAU_REQUIRES(maintenance_mutex_);
   io::IoResult<void> retire() MOLDAU_REQUIRES(maintenance_mutex_);
   io::IoResult<void> remove() MOLDAU_REQUIRES(maintenance_mutex_);
+  io::IoResult<void> mark_empty(io::File& file, std::uint64_t position, std::uint64_t generation);
   io::IoResult<void> sync_logs();
   io::IoResult<void> fail_directory_on_error(io::IoResult<void> result);
 
@@ -90,17 +108,20 @@ class Journal {
   std::atomic<bool> ready_{false};
   std::atomic<bool> must_retire_{false};  // the inactive half is not empty
   std::atomic<bool> lacks_space_{false};
-  base::Bytes read_back_;  // the buffer of write()
+  base::Bytes read_back_;  // the buffer of prepare()
 
-  base::Mutex maintenance_mutex_;  // is locked before mutex_
-  base::Mutex mutex_;              // is held while the file is written
+  base::Mutex maintenance_mutex_;  // is locked before the others
+  base::Mutex first_block_mutex_;  // is held while the first block of a half is written
+  std::optional<std::uint64_t> retired_generation_ MOLDAU_GUARDED_BY(first_block_mutex_);
+  base::Mutex mutex_;  // is never held across a blocking call, because reactors take it
   std::shared_ptr<io::File> file_ MOLDAU_GUARDED_BY(mutex_);
   std::uint64_t half_size_ MOLDAU_GUARDED_BY(mutex_) = 0;
   std::array<Half, 2> halves_ MOLDAU_GUARDED_BY(mutex_);
   std::size_t active_half_ MOLDAU_GUARDED_BY(mutex_) = 0;
   std::uint64_t generation_ MOLDAU_GUARDED_BY(mutex_);
-  // This buffer begins with the block in which the last frame ends.
-  base::Bytes blocks_ MOLDAU_GUARDED_BY(mutex_);
+  std::size_t sector_size_ MOLDAU_GUARDED_BY(mutex_) = io::File::kBlock;
+  // These are the bytes in use of the sector in which the last frame ends.
+  base::Bytes last_sector_ MOLDAU_GUARDED_BY(mutex_);
 };
 
 }  // namespace broker

@@ -6,6 +6,7 @@
 #include "broker/log/compaction/cleaner.h"
 #include "broker/log/directories/test_directory.h"
 #include "broker/log/durability/journal_halves.h"
+#include "broker/log/durability/test_journal.h"
 
 namespace broker {
 namespace {
@@ -36,8 +37,7 @@ class JournalTest : public test::DirectoryTest {
   }
   bool round() {
     const auto batches = append_all();
-    if (batches.empty() || journal().write(batches, journal().release_count()) != true)
-      return false;
+    if (batches.empty() || test::write_to(journal(), batches) != true) return false;
     for (std::size_t i = 0; i < logs.size(); ++i) logs[i]->log->mark_flushed(batches[i]);
     return true;
   }
@@ -120,7 +120,7 @@ TEST_F(JournalTest, KeepsItsInvariantsAfterEveryFailure) {
         for (int step = 0; step < 48; ++step) {
           if (step % 20 == 0) (void)journal().maintain();
           if (step == 44) (void)journal().release("data/t0-0");
-          if (journal().write(batches, journal().release_count()) == true) is_acknowledged = true;
+          if (test::write_to(journal(), batches) == true) is_acknowledged = true;
         }
         (void)journal().close();
       }
@@ -161,7 +161,7 @@ TEST_F(JournalTest, GivesWayWhenItsOwnWritesFindNoSpace) {
   ASSERT_TRUE(round());
   const auto batches = append_all();
   disk.faults = {.fail_operation = disk.operations(), .fail_code = ENOSPC};
-  EXPECT_EQ(journal().write(batches, journal().release_count()), false);
+  EXPECT_EQ(test::write_to(journal(), batches), false);
   ASSERT_TRUE(round());
   disk.faults.fail_operation = disk.operations() + 1;  // the write that marks a half empty
   ASSERT_TRUE(journal().maintain());
@@ -199,10 +199,45 @@ TEST_F(JournalTest, GivesNothingToANewPartitionOfTheSameName) {
   const auto late = append_all();
   base::Random random(1);
   ASSERT_TRUE(directory->delete_partition({"t0", 0}, random));
-  EXPECT_EQ(journal().write(late, release_count), false);
+  EXPECT_FALSE(journal().prepare(late, release_count));
   make_log("t0", 1);
   start_again();
   EXPECT_EQ(end_of("t0"), 1);
+}
+
+// Goal: a frame that is written after its half was retired brings nothing back, and is no damage.
+// Method: a partition is replaced between the two steps of a write, at each position in the half.
+TEST_F(JournalTest, ALateFrameGivesNothingToANewPartitionOfTheSameName) {
+  base::Random random(1);
+  for (int earlier_rounds = 0; earlier_rounds < 20; ++earlier_rounds) {
+    begin(1);
+    for (int i = 0; i < earlier_rounds; ++i) ASSERT_TRUE(round());
+    const auto frame = journal().prepare(append_all(), journal().release_count()).value();
+    ASSERT_TRUE(directory->delete_partition({"t0", 0}, random));
+    make_log("t0", 1);
+    EXPECT_EQ(test::write_frame(journal(), frame), true);
+    EXPECT_FALSE(is_reported(stored())) << earlier_rounds;
+    start_again();
+    EXPECT_EQ(end_of("t0"), 1) << earlier_rounds;
+    ASSERT_TRUE(disk.remove_all("data/t0-0"));
+  }
+}
+
+TEST_F(JournalTest, WritesOnlyTheSectorsThatAFrameTouches) {
+  for (const std::size_t sector_size : {512U, 4096U}) {
+    disk.traits.sector_size = sector_size;
+    begin(1);
+    for (int i = 0; i < 20; ++i) {
+      const auto batches = append_all();
+      const auto frame = journal().prepare(batches, journal().release_count()).value();
+      EXPECT_TRUE(frame.sectors.size() == sector_size || frame.sectors.size() == 2 * sector_size);
+      ASSERT_EQ(test::write_frame(journal(), frame), true);
+      logs[0]->log->mark_flushed(batches[0]);
+    }
+    start_again();
+    EXPECT_EQ(end_of("t0"), 21);
+    ASSERT_TRUE(disk.remove_all("data/t0-0"));
+  }
 }
 
 TEST_F(JournalTest, BringsNothingBackThatWasCut) {

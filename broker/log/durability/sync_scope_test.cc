@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/log/directories/test_directory.h"
+#include "broker/log/durability/test_journal.h"
 
 namespace broker {
 namespace {
@@ -45,7 +46,7 @@ TEST_P(UncoveredTest, ReplaySyncsTheFiles) {
   journal.allow(16 << 10);
   ASSERT_TRUE(journal.maintain());
   const FlushBatch batch = log.take_unjournaled().value();
-  ASSERT_EQ(journal.write({&batch, 1}, journal.release_count()), true);
+  ASSERT_EQ(test::write_to(journal, {&batch, 1}), true);
   ASSERT_FALSE(is_durable(kSegment));
   restart();
   EXPECT_TRUE(is_durable(kSegment));

@@ -109,6 +109,15 @@ constexpr Def kDefs[] = {
      .documentation =
          "The size of each log directory's journal, which makes small appends to many partitions "
          "durable with one write. With 0, each partition's file is synced instead."},
+    {.name = "moldau.journal.max.writes.per.second",
+     .type = Type::kInt,
+     .default_value = "0",
+     .allowed = {.min = 0, .max = 1'000'000},
+     .store = to<&BrokerConfig::journal_writes_per_second_max>,
+     .documentation =
+         "The most writes per second to each log directory's journal. Above this rate, appends "
+         "wait and share a write, which saves IOPS and CPU time and adds latency. With 0, only "
+         "the disk's latency limits the rate."},
     {.name = "moldau.handover.wait.ms",
      .type = Type::kInt,
      .default_value = "10000",

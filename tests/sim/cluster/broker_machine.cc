@@ -44,6 +44,7 @@ config::BrokerConfig broker_config(std::int32_t id, const std::vector<std::int32
   if (!given.contains("replica.lag.time.max.ms")) config.replica_lag_time_max_ms = 4000;
   config.scrub_interval_ms = 3000;
   config.journal_bytes = 16 << 10;
+  if (id == 3) config.journal_writes_per_second_max = 1000;
   config.replica_fetch_response_max_bytes = 100'000;  // a frame must fit into SimNet's window
   for (const std::int32_t each : controllers) {
     config.controller_quorum_voters.push_back({each, {controller_host(each, site), 1}});

@@ -58,6 +58,7 @@ class NodeRun {
         return;
       default:
         traits.copies_on_write = true;
+        traits.sector_size = io::File::kBlock;
         traits.headroom_bytes = 16 << 10;
     }
   }
