@@ -90,6 +90,8 @@ void Waiters::tell(Woken woken) {
   while (!woken.empty()) {
     io::Executor* home = woken.front().home;
     Woken here;
+    if (std::ranges::all_of(woken, [&](const Waiter& waiter) { return waiter.home == home; }))
+      here.swap(woken);
     std::erase_if(woken, [&](Waiter& waiter) {
       if (waiter.home != home) return false;
       here.push_back(std::move(waiter));

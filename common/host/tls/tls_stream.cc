@@ -131,6 +131,8 @@ std::expected<void, io::TlsError> TlsStream::handshake() {
           kUntrusted, "the certificate does not belong to a broker of moldau://" + own->cluster});
     }
   }
+  // Connections between nodes are few and busy, so they keep OpenSSL's two buffers.
+  if (context_->node()) SSL_clear_mode(ssl_, SSL_MODE_RELEASE_BUFFERS);
   is_secured_ = true;
   return {};
 }
@@ -155,13 +157,14 @@ bool TlsStream::receive(std::size_t bytes, Read& outcome) {
 }
 
 void TlsStream::keep_input() {
+  if (input_.empty() && kept_.empty()) return;
   std::string(input_).swap(kept_);
   input_ = kept_;
 }
 
 TlsStream::Read TlsStream::read(base::MutableBytes to) {
   Read outcome;
-  ERR_clear_error();
+  if (ERR_peek_error() != 0) ERR_clear_error();  // Clearing an empty queue is not cheap.
   for (int receives = kReceivesMax; outcome.bytes < to.size();) {
     const std::size_t room = to.size() - outcome.bytes;
     if (!has_input()) {

@@ -1,5 +1,6 @@
 // TLS over a socket that does not block. OpenSSL never sees the socket: many records travel in one
-// system call, through buffers that the thread owns. An idle stream has none. One thread.
+// system call, through buffers that the thread owns. An idle stream of a client has none. One
+// thread.
 #pragma once
 
 #include <openssl/types.h>
