@@ -260,7 +260,10 @@ class LockFile final : public io::DirectoryLock {
 
 io::IoResult<std::shared_ptr<io::File>> PosixDisk::open(const std::string& path,
                                                         io::OpenMode mode) {
-  auto file = open_at("open", path, flags_of(mode));
+  // Each read after a write would update the access time, and on ext4 that waits for a commit of
+  // the file system's journal. Only the file's owner may prevent it.
+  auto file = open_at("open", path, flags_of(mode) | O_NOATIME);
+  if (!file && file.error().code == EPERM) file = open_at("open", path, flags_of(mode));
   if (!file) return std::unexpected(file.error());
   return std::make_shared<PosixFile>(std::move(*file), path);
 }

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <sys/file.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -30,6 +31,26 @@ class PosixDiskTest : public testing::Test {
   PosixDisk disk_;
   std::string directory_;
 };
+
+TEST_F(PosixDiskTest, AReadLeavesTheAccessTimeAlone) {
+  const std::string path = directory_ + "/a";
+  ASSERT_TRUE(disk_.replace_file(path, "text"));
+  const timespec long_ago[] = {{.tv_sec = 1}, {.tv_nsec = UTIME_OMIT}};
+  ASSERT_EQ(utimensat(AT_FDCWD, path.c_str(), long_ago, 0), 0);
+  EXPECT_EQ(disk_.read_file(path).value(), "text");
+  struct stat status{};
+  ASSERT_EQ(stat(path.c_str(), &status), 0);
+  EXPECT_EQ(status.st_atim.tv_sec, 1);
+}
+
+TEST_F(PosixDiskTest, ReadsTheFileOfAnotherOwner) {
+  EXPECT_EXIT(
+      {
+        if (geteuid() == 0 && setuid(65534) != 0) std::_Exit(2);
+        std::_Exit(disk_.read_file("/etc/passwd") ? 0 : 1);
+      },
+      testing::ExitedWithCode(0), "");
+}
 
 // Goal: a write of more parts than one call takes, with empty ones among them, lands whole and in
 // place. Method: 3,000 parts of random length, read back and compared.
