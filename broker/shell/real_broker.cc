@@ -23,6 +23,7 @@
 #include "common/host/entropy.h"
 #include "common/host/node_exit.h"
 #include "common/host/resources.h"
+#include "common/host/unused_code.h"
 #include "common/meta/peer_listener.h"
 
 namespace broker::shell {
@@ -191,6 +192,7 @@ void RealBroker::start(const std::string& cluster_id, io::RpcClient& controller,
         if (!started) return ready(std::move(started));
         listening_.open(*broker_, keyring_.offers);
         pages_.show(*broker_, config_.metrics_kafka_names);
+        host::unmap_unused_code();
         await_restore(std::move(ready));
       },
       std::move(refused));

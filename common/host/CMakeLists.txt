@@ -14,7 +14,7 @@ moldau_library(host
     reactor/blocking_pool.cc reactor/connector.cc reactor/listener.cc reactor/reactor.cc reactor/reactor_core.cc
     reactor/reactor_pool.cc reactor/receive_buffer.cc reactor/send_queue.cc reactor/shared_port.cc reactor/signals.cc
     reactor/socket_address.cc reactor/tcp_connection.cc rpc/local_rpc.cc tls/tls_watch.cc metrics/label_value.cc
-    cgroup.cc resources.cc disk/direct_io.cc reactor/async_writes.cc
+    cgroup.cc resources.cc disk/direct_io.cc reactor/async_writes.cc unused_code.cc
   DEPS host_tls io base Threads::Threads)
 # httplib's macros change the layout of its classes: only the package's own flags fit its library.
 target_link_libraries(host PRIVATE PkgConfig::cpp_httplib PkgConfig::prometheus_cpp)
@@ -66,7 +66,7 @@ moldau_test(host_test PARSES
     reactor/shared_port_test.cc reactor/tcp_connection_test.cc rpc/local_rpc_test.cc s3/credential_cache_test.cc
     s3/s3_store_test.cc secret_file_test.cc tls/ca_test.cc tls/certificate_test.cc tls/key_store_test.cc
     tls/tls_context_test.cc tls/tls_stream_test.cc tls/tls_watch_test.cc utf8_test.cc metrics/label_value_test.cc
-    s3/blob_lister_test.cc s3/route_test.cc cgroup_test.cc reactor/async_writes_test.cc
+    s3/blob_lister_test.cc s3/route_test.cc cgroup_test.cc reactor/async_writes_test.cc unused_code_test.cc
   DEPS host host_tls host_s3)
 moldau_test(host_http_client_test PARSES SOURCES http/http_client_test.cc http/http_client_tls_test.cc
   DEPS host PkgConfig::cpp_httplib)
