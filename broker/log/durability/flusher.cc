@@ -107,7 +107,7 @@ void Flusher::on_interval() {
 }
 
 void Flusher::wake(io::Executor::Work work) {
-  home_.blocking(std::move(work), [this] { worker_ended(); });
+  home_.nearest().blocking(std::move(work), [this] { worker_ended(); });
 }
 
 // The kernel reports a failure to only one of two syncs of a file, so they must not overlap.
