@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Shows how evenly three brokers divide their work among many reactors, by each thread's CPU time. A share is the time
-of all reactors of a broker, divided by their number. The exit status is 1 if a reactor takes more than two shares."""
+of all reactors of a broker, divided by their number. The exit status is 1 if any thread takes more than two shares."""
 
 import argparse
 import os
@@ -77,7 +77,7 @@ def measure(cluster: Cluster, args: argparse.Namespace, name: str) -> tuple[list
 
 
 def report(args: argparse.Namespace, name: str, used: list[ThreadSeconds], records: int) -> bool:
-    """Returns whether no reactor has taken too many shares."""
+    """Returns whether no thread has taken too many shares."""
     is_even = records > 0
     for number, (threads, role) in enumerate(zip(used, WORKLOADS[name][1], strict=True), 1):
         by_name = {thread: seconds for (thread, _), seconds in threads.items()}
@@ -89,7 +89,7 @@ def report(args: argparse.Namespace, name: str, used: list[ThreadSeconds], recor
                          f"{sum(threads.values()):.2f}"), flush=True)
         if args.verbose:
             print(" ".join(f"{seconds / share:.1f}" for seconds in reactors))
-        is_even = is_even and max(reactors) <= SHARES_MAX * share
+        is_even = is_even and max(*reactors, other) <= SHARES_MAX * share
     return is_even
 
 
