@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "broker/log/durability/test_journal.h"
 #include "common/record/builder.h"
 #include "common/record/control.h"
 #include "tests/sim/disk/log_check.h"
@@ -274,11 +275,16 @@ LogWorkload::Step LogWorkload::append_by_journal() {
   const std::uint64_t release_count = journal.release_count();
   const auto batch = log.take_unjournaled();
   if (!batch) return flush();
-  if (random_.chance(1, 4)) {
-    if (auto done = random_.chance(1, 3) ? truncate() : append(); !done) return done;
-  }
+  const auto meanwhile = [this]() -> Step {
+    if (!random_.chance(1, 4)) return {};
+    return random_.chance(1, 3) ? truncate() : append();
+  };
+  if (auto done = meanwhile(); !done) return done;
+  const auto frame = journal.prepare({&*batch, 1}, release_count);
+  if (auto done = meanwhile(); !done) return done;
+  if (!frame) return {};
   const auto wrote =
-      mutant_ == Mutant::kJournalNotWritten ? true : journal.write({&*batch, 1}, release_count);
+      mutant_ == Mutant::kJournalNotWritten ? true : broker::test::write_frame(journal, *frame);
   if (!wrote) return std::unexpected(wrote.error());
   if (*wrote) log.mark_flushed(*batch);
   model_.acknowledged_end = std::max(model_.acknowledged_end, log.durable_end().value());
