@@ -113,6 +113,7 @@ constexpr Def kDefs[] = {
      .type = Type::kInt,
      .default_value = "0",
      .allowed = {.min = 0, .max = 1'000'000},
+     .level = 11,
      .store = to<&BrokerConfig::journal_writes_per_second_max>,
      .documentation =
          "The most writes per second to each log directory's journal. Above this rate, appends "
