@@ -181,7 +181,7 @@ void LockedPartition::after_write(std::uint64_t bytes, bool rolled) {
     case config::Durability::kFsync:
       // Who waits, for the commit or to read, asks for a sync itself; the rest is synced in its
       // time, without a bound in bytes: it was promised to nobody.
-      if (waiters.has_consumer()) return request_durable();
+      if (waiters.has_consumer()) return request_durable(true);
       return flusher->schedule(partition.shared_from_this(), 0, log->fits_journal());
     case config::Durability::kInterval:
       return flusher->schedule(partition.shared_from_this(), bytes, log->fits_journal());
@@ -190,14 +190,14 @@ void LockedPartition::after_write(std::uint64_t bytes, bool rolled) {
   }
 }
 
-void LockedPartition::sync_for_waiter() {
+void LockedPartition::sync_for_waiter(bool has_appended) {
   if (config->durability != config::Durability::kFsync || log->failed()) return;
-  if (log->durable_end() < log->end_offset()) request_durable();
+  if (log->durable_end() < log->end_offset()) request_durable(has_appended);
 }
 
-void LockedPartition::request_durable() {
+void LockedPartition::request_durable(bool has_appended) {
   if (!state.is_truncating() && log->fits_journal())
-    return flusher->request_small(partition.shared_from_this());
+    return flusher->request_small(partition.shared_from_this(), has_appended);
   flusher->request_sync(partition.shared_from_this());
 }
 

@@ -31,7 +31,7 @@ class __attribute__((scoped_lockable)) LockedPartition {
 
   // Returns why a leader's work is refused, or kNone.
   wire::ErrorCode refusal() const;
-  void request_durable();
+  void request_durable(bool has_appended);
 
   // Like `log`, the following functions must not be used while state.is_truncating().
   LogFacts facts() const;
@@ -47,7 +47,8 @@ class __attribute__((scoped_lockable)) LockedPartition {
   Followed append_copied(const Accepted& accepted);
   // Asks for the sync that the topic's durability requires after an append.
   void after_write(std::uint64_t bytes, bool rolled);
-  void sync_for_waiter();
+  // `has_appended` says that this thread has just appended (Flusher::request_small()).
+  void sync_for_waiter(bool has_appended);
   // Moves the high watermark after a change of the log or the ISR, and wakes those who waited for
   // it.
   void after_change();

@@ -50,7 +50,7 @@ Followed PartitionMirror::take_from_source(const LeaderAnswer& answer) {
     return {.kind = Followed::Kind::kStale};
   }
   Followed followed = append_from_source(locked, answer);
-  if (followed.kind == Followed::Kind::kAppended) locked.sync_for_waiter();
+  if (followed.kind == Followed::Kind::kAppended) locked.sync_for_waiter(/*has_appended=*/true);
   locked.after_change();
   const base::Offset start = std::min(answer.log_start, locked.state.high_watermark());
   locked.later.start_moved =

@@ -161,7 +161,7 @@ void read_records(LockedPartition& locked, const ReadRequest& request, ReadAnswe
                              : request.read_committed ? answer.last_stable
                                                       : answer.high_watermark;
   if (request.from >= bound && !request.follower && locked.state.leadership())
-    locked.sync_for_waiter();
+    locked.sync_for_waiter(/*has_appended=*/false);
   if (request.from >= bound || (request.bytes_max == 0 && !request.at_least_one_batch)) return;
   answer.remote = request.from < answer.local_start;
   if (answer.remote) return;

@@ -271,7 +271,7 @@ void PartitionTxns::abort_orphans(LockedPartition& locked) {
     const auto appended = log.append(batches, locked.state.leader_epoch(), now);
     if (!appended) return;  // Partition::on_time() tries again.
     locked.after_write(appended->bytes, appended->rolled);
-    locked.sync_for_waiter();
+    locked.sync_for_waiter(/*has_appended=*/true);
   }
   leading->has_aborted_foreign = true;
 }

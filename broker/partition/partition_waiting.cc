@@ -22,7 +22,7 @@ bool Partition::await_committed(base::Offset end, io::Executor& home,
     return false;
   }
   waiters_.add(std::move(waiter));
-  locked.sync_for_waiter();
+  locked.sync_for_waiter(/*has_appended=*/true);
   return false;
 }
 
@@ -32,7 +32,8 @@ bool Partition::await_more(Waiter waiter) {
   if (state_.closed() != ErrorCode::kNone || !may_wait ||
       Waiters::is_satisfied(waiter, locked.ends()))
     return true;
-  if (state_.leadership() && waiter.wanted != Wanted::kWritten) locked.sync_for_waiter();
+  if (state_.leadership() && waiter.wanted != Wanted::kWritten)
+    locked.sync_for_waiter(/*has_appended=*/false);
   waiters_.add(std::move(waiter));
   return false;
 }
@@ -70,7 +71,7 @@ bool Partition::await_flushed(base::Offset end, io::Executor& home,
     return false;
   }
   waiters_.add(std::move(waiter));
-  locked.request_durable();
+  locked.request_durable(/*has_appended=*/state_.leadership() == nullptr);
   return false;
 }
 

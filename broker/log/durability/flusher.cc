@@ -93,7 +93,9 @@ void Flusher::on_interval() {
     const bool has_journal = options_.journal != nullptr && options_.journal->is_ready();
     for (auto& [key, due] : std::exchange(scheduled_, {})) {
       wants_journal = wants_journal || due.fits_journal;
-      if (has_journal && due.fits_journal) {
+      // A limit on the journal's writes must not delay the syncs of moldau.durability=interval.
+      const bool may_wait = due.bytes == 0 || journal_writes_per_second_ == 0;
+      if (has_journal && due.fits_journal && may_wait) {
         small.push_back(std::move(due.partition));
       } else {
         starts_sync = add_locked(syncs_, std::move(due.partition)) || starts_sync;
@@ -102,7 +104,7 @@ void Flusher::on_interval() {
     starts_sync = starts_sync && start_sync_locked();
   }
   if (starts_sync) wake([this] { run_sync_rounds(); });
-  for (auto& partition : small) request_small(std::move(partition));
+  for (auto& partition : small) add_small(std::move(partition), nullptr, true);
   if (wants_journal && options_.journal != nullptr) maintain_journal();
 }
 

@@ -2,8 +2,9 @@
 // request starts a round at once if the lane has room, and otherwise shares the next one. So the
 // slower the disk is, the fewer rounds there are.
 //
-// - Small appends take one write to the journal. The executor of the round's first request prepares
-//   it and hands it to the kernel, so no other thread is woken (flusher_journal.cc).
+// - Small appends take one write to the journal. An executor that has just appended prepares it and
+//   hands it to the kernel, so no other thread is woken. Otherwise a worker does
+//   (flusher_journal.cc).
 // - The rest is synced on worker threads, file by file or, when there are many, by one sync of the
 //   file system. Rounds overlap, but never have the same partition.
 //
@@ -96,7 +97,8 @@ class Flusher {
   // are still waiting for their round are one.
   void request_sync(std::shared_ptr<Flushable> partition);
   // The same for a log that fits the journal, whether there is one or not.
-  void request_small(std::shared_ptr<Flushable> partition);
+  // `has_appended` says that the calling thread has just appended to it.
+  void request_small(std::shared_ptr<Flushable> partition, bool has_appended);
   // Asks for the same within Options::interval, or sooner once interval_bytes have been appended
   // since. `appended_bytes` is what this call's append added. The journal is used if every call
   // since the last round has said that the log fits it.
@@ -141,8 +143,13 @@ class Flusher {
   void run_sync_rounds();  // worker thread
   void run_round(const Partitions& partitions);
   // These are in flusher_journal.cc.
-  void begin_journal_round_when_due(io::Executor& here);
-  void begin_journal_round(io::Executor& here);
+  void add_small(std::shared_ptr<Flushable> partition, io::Executor* writer,
+                 bool only_behind_round);
+  void post_journal_round(io::Executor* writer);
+  void begin_journal_round_when_due(io::Executor& here, bool may_write);
+  void write_journal_here(io::Executor& here);
+  void write_journal_on_worker(io::Executor& here);
+  std::optional<Journal::Frame> prepare_journal_round();
   void take_for_journal(Partitions partitions);
   void end_journal_round(const io::IoResult<bool>& wrote);
   bool is_covered(const std::string& folder) const;
@@ -170,7 +177,7 @@ class Flusher {
   // This many more bytes are written back in small ranges.
   std::atomic<std::int64_t> small_range_bytes_left_{0};
   std::atomic<std::int32_t> journal_writes_per_second_{0};
-  // Only the executor that runs the journal's round uses these.
+  // Only the thread that runs the journal's round uses these.
   JournalRound round_;
   base::Instant next_round_due_{};
   base::Timer round_timer_;
@@ -179,7 +186,8 @@ class Flusher {
   Lane syncs_ MOLDAU_GUARDED_BY(mutex_);
   Lane smalls_ MOLDAU_GUARDED_BY(mutex_);
   std::unordered_set<Flushable*> syncing_ MOLDAU_GUARDED_BY(mutex_);
-  io::Executor* next_journal_executor_ MOLDAU_GUARDED_BY(mutex_) = nullptr;
+  // This executor writes the next round of the journal. If it is null, a worker does.
+  io::Executor* next_writer_ MOLDAU_GUARDED_BY(mutex_) = nullptr;
   std::unordered_map<Flushable*, Scheduled> scheduled_ MOLDAU_GUARDED_BY(mutex_);
   std::vector<std::shared_ptr<Upkeep>> upkeeps_ MOLDAU_GUARDED_BY(mutex_);
   std::vector<WrittenRange> ranges_ MOLDAU_GUARDED_BY(mutex_);

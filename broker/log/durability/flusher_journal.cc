@@ -1,4 +1,8 @@
-// This is the flusher's lane for small appends. Its rounds run on executors, and never block.
+// This is the flusher's lane for small appends.
+//
+// Handing a write to the kernel blocks if the file system is frozen, and reading the appends back
+// blocks if the disk hangs. Only an executor that has just used the disk takes that risk, so that a
+// broker which gets no writes goes on serving reads and sending heartbeats.
 #include <algorithm>
 #include <utility>
 
@@ -14,47 +18,54 @@ constexpr base::Duration kBurst = std::chrono::milliseconds(10);
 
 }  // namespace
 
-void Flusher::request_small(std::shared_ptr<Flushable> partition) {
+void Flusher::request_small(std::shared_ptr<Flushable> partition, bool has_appended) {
   if (options_.journal == nullptr) return request_sync(std::move(partition));
   if (!options_.journal->is_ready()) {
     request_sync(std::move(partition));
     return maintain_journal();
   }
   io::Executor& nearest = home_.nearest();
+  // A round that is ahead shows that the disk has just answered.
+  add_small(std::move(partition), nearest.here() ? &nearest : nullptr, !has_appended);
+}
+
+void Flusher::add_small(std::shared_ptr<Flushable> partition, io::Executor* writer,
+                        bool only_behind_round) {
   {
     base::Lock lock(mutex_);
     if (!add_locked(smalls_, std::move(partition))) return;
-    if (smalls_.waiting.size() == 1) next_journal_executor_ = &nearest;
-    if (std::exchange(smalls_.running, 1) == 1) return;
+    if (smalls_.running > 0) {
+      if (next_writer_ == nullptr) next_writer_ = writer;
+      return;
+    }
+    smalls_.running = 1;
     ++workers_;
   }
-  // The other appends of this turn join the round.
-  nearest.post([this, &nearest] { begin_journal_round_when_due(nearest); });
+  post_journal_round(only_behind_round ? nullptr : writer);
 }
 
-void Flusher::begin_journal_round_when_due(io::Executor& here) {
-  const std::int32_t per_second = journal_writes_per_second_;
-  if (per_second == 0) return begin_journal_round(here);
-  const base::Instant due = std::max(next_round_due_, here.now() - kBurst);
-  next_round_due_ = due + base::Duration(std::chrono::seconds(1)) / per_second;
-  if (due <= here.now()) return begin_journal_round(here);
-  // Once the round has begun, another executor may set the timer again.
-  round_timer_.on_fire([this, &here] { here.post([this, &here] { begin_journal_round(here); }); });
-  here.timers().set(round_timer_, due);
+// The other appends of the writer's turn join the round.
+void Flusher::post_journal_round(io::Executor* writer) {
+  io::Executor& there = writer != nullptr ? *writer : home_.nearest();
+  there.post([this, &there, writer] { begin_journal_round_when_due(there, writer != nullptr); });
 }
 
-void Flusher::begin_journal_round(io::Executor& here) {
-  Journal& journal = *options_.journal;
-  const std::uint64_t release_count = journal.release_count();
-  Partitions partitions;
-  {
-    base::Lock lock(mutex_);
-    partitions.swap(smalls_.waiting);
-    smalls_.waiting_set.clear();
+void Flusher::begin_journal_round_when_due(io::Executor& here, bool may_write) {
+  if (const std::int32_t per_second = journal_writes_per_second_; per_second > 0) {
+    const base::Instant due = std::max(next_round_due_, here.now() - kBurst);
+    next_round_due_ = due + base::Duration(std::chrono::seconds(1)) / per_second;
+    if (due > here.now()) {
+      // Once the round has begun, another executor may set the timer again.
+      round_timer_.on_fire(
+          [this, &here] { here.post([this, &here] { write_journal_on_worker(here); }); });
+      return here.timers().set(round_timer_, due);
+    }
   }
-  take_for_journal(std::move(partitions));
-  round_.began = now();
-  auto frame = journal.prepare(round_.batches, release_count);
+  may_write ? write_journal_here(here) : write_journal_on_worker(here);
+}
+
+void Flusher::write_journal_here(io::Executor& here) {
+  auto frame = prepare_journal_round();
   if (!frame || frame->sectors.empty()) return end_journal_round(frame.has_value());
   auto done = [this, generation = frame->generation](const io::IoResult<void>& wrote) {
     end_journal_round(options_.journal->finish(generation, wrote));
@@ -63,8 +74,35 @@ void Flusher::begin_journal_round(io::Executor& here) {
     return here.write_through(frame->file, std::move(frame->sectors), frame->position, done);
   const auto wrote = std::make_shared<io::IoResult<void>>();
   here.blocking(
-      [&journal, first = std::move(*frame), wrote] { *wrote = journal.write_first(first); },
+      [this, first = std::move(*frame), wrote] { *wrote = options_.journal->write(first); },
       [done, wrote] { done(*wrote); });
+}
+
+void Flusher::write_journal_on_worker(io::Executor& here) {
+  const auto wrote = std::make_shared<io::IoResult<bool>>();
+  here.blocking(
+      [this, wrote] {
+        Journal& journal = *options_.journal;
+        const auto frame = prepare_journal_round();
+        *wrote = !frame || frame->sectors.empty()
+                     ? frame.has_value()
+                     : journal.finish(frame->generation, journal.write(*frame));
+      },
+      [this, wrote] { end_journal_round(*wrote); });
+}
+
+std::optional<Journal::Frame> Flusher::prepare_journal_round() {
+  const std::uint64_t release_count = options_.journal->release_count();
+  Partitions partitions;
+  {
+    base::Lock lock(mutex_);
+    partitions.swap(smalls_.waiting);
+    smalls_.waiting_set.clear();
+    next_writer_ = nullptr;
+  }
+  take_for_journal(std::move(partitions));
+  round_.began = now();
+  return options_.journal->prepare(round_.batches, release_count);
 }
 
 void Flusher::take_for_journal(Partitions partitions) {
@@ -73,7 +111,7 @@ void Flusher::take_for_journal(Partitions partitions) {
     if (health_.failed()) {
       refuse(partition);
     } else if (size + Journal::kAppendMax > Journal::kFrameMax) {
-      request_small(std::move(partition));
+      add_small(std::move(partition), nullptr, true);
     } else if (auto batch = partition->take_unjournaled(*this); !batch) {
       request_sync(std::move(partition));
     } else if (!is_covered(batch->directory)) {
@@ -109,14 +147,12 @@ void Flusher::end_journal_round(const io::IoResult<bool>& wrote) {
   round_.partitions.clear();
   round_.batches.clear();
   maintain_journal();
-  io::Executor* next = nullptr;
-  {
-    base::Lock lock(mutex_);
-    if (smalls_.waiting.empty()) smalls_.running = 0;
-    if (smalls_.running > 0) next = next_journal_executor_;
-  }
-  if (next == nullptr) return worker_ended();
-  next->post([this, next] { begin_journal_round_when_due(*next); });
+  base::Lock lock(mutex_);
+  io::Executor* writer = next_writer_;
+  const bool has_more = !smalls_.waiting.empty();
+  if (!has_more) smalls_.running = 0;
+  lock.unlock();
+  has_more ? post_journal_round(writer) : worker_ended();
 }
 
 }  // namespace broker

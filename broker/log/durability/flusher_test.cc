@@ -30,7 +30,7 @@ class StepExecutor final : public io::Executor {
     return true;
   }
   bool run_worker() {
-    if (workers.empty()) return false;
+    if (workers.empty() || holds_workers) return false;
     Work work = std::move(workers.front());
     workers.pop_front();
     work();
@@ -49,6 +49,7 @@ class StepExecutor final : public io::Executor {
 
   std::deque<Work> posted;
   std::deque<Work> workers;
+  bool holds_workers = false;
 
  private:
   base::Instant now_{};
@@ -63,6 +64,7 @@ class Partition final : public Flushable {
     return log_.take_unflushed();
   }
   std::optional<FlushBatch> take_unjournaled(const Flusher&) override {
+    ++journal_takes;
     return log_.take_unjournaled();
   }
   void refused(const io::IoError& why) override { flushed({}, std::unexpected(why)); }
@@ -73,6 +75,7 @@ class Partition final : public Flushable {
   }
   std::function<void()> on_take;
   int rounds = 0;
+  int journal_takes = 0;
   io::IoResult<void> last;
 
  private:
@@ -261,7 +264,7 @@ class FlusherWithJournalTest : public FlusherTest {
   }
   void append_small() {
     append({{}});
-    flusher->request_small(partition);
+    flusher->request_small(partition, true);
   }
 
   std::optional<Journal> journal;
@@ -302,6 +305,32 @@ TEST_F(FlusherWithJournalTest, WritesStayWithinTheirLimit) {
   EXPECT_EQ(log->durable_end(), log->end_offset());
   EXPECT_GE(flusher->stats().journal_rounds.load(), 50u);
   EXPECT_LE(flusher->stats().journal_rounds.load(), 52u);
+}
+
+TEST_F(FlusherWithJournalTest, TheLimitDoesNotDelayAnInterval) {
+  flusher->limit_journal_writes(1);
+  for (int i = 0; i < 3; ++i) {
+    append({{}});
+    flusher->schedule(partition, 100, true);
+    executor.pass(std::chrono::milliseconds(110));
+    EXPECT_EQ(log->durable_end(), log->end_offset());
+  }
+}
+
+// Goal: an executor that has not appended leaves the disk to a worker, as it may be frozen.
+TEST_F(FlusherWithJournalTest, ReadersAndTimersDoNotWrite) {
+  for (const bool is_reader : {true, false}) {
+    append({{}});
+    const int takes = partition->journal_takes;
+    is_reader ? flusher->request_small(partition, false) : flusher->schedule(partition, 0, true);
+    executor.holds_workers = true;
+    executor.pass(std::chrono::milliseconds(110));
+    EXPECT_EQ(partition->journal_takes, takes);
+    executor.holds_workers = false;
+    executor.run_all();
+    EXPECT_EQ(partition->journal_takes, takes + 1);
+    EXPECT_EQ(log->durable_end(), log->end_offset());
+  }
 }
 
 TEST_F(FlusherWithJournalTest, ScheduledAppendsUseTheJournalIfAllFit) {

@@ -145,7 +145,7 @@ std::optional<Journal::Frame> Journal::add_frame(std::span<const JournalEntry> e
 
 // The half may have been retired since the frame was prepared. Its sync has then made the batches
 // durable, and the frame would replace the mark. Behind the first block, a late frame is harmless.
-io::IoResult<void> Journal::write_first(const Frame& frame) {
+io::IoResult<void> Journal::write(const Frame& frame) {
   base::Lock lock(first_block_mutex_);
   if (retired_generation_ == frame.generation) return {};
   return frame.file->write_through(frame.sectors, frame.position);

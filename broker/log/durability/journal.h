@@ -58,13 +58,13 @@ class Journal {
   // The caller reads this before it takes batches from their logs, and passes it to prepare().
   std::uint64_t release_count() const { return release_count_; }
 
-  // The caller writes these bytes with File::write_through(), and then calls finish().
+  // The caller writes these bytes with write() or File::write_through(), and then calls finish().
   struct Frame {
     std::shared_ptr<io::File> file;
     base::Bytes sectors;  // This is empty if the batches are durable already.
     std::uint64_t position = 0;
     std::uint64_t generation = 0;
-    // Retiring a half overwrites its first block, so write_first() must write such a frame.
+    // Retiring a half overwrites its first block, so such a frame must go through write().
     bool is_in_first_block = false;
   };
   // Prepares the write that makes batches from Log::take_unjournaled() durable. If this returns
@@ -74,7 +74,7 @@ class Journal {
   io::IoResult<bool> finish(std::uint64_t generation, const io::IoResult<void>& wrote);
 
   // The others block.
-  io::IoResult<void> write_first(const Frame& frame);
+  io::IoResult<void> write(const Frame& frame);
   // Creates the file, or retires a half that is full.
   io::IoResult<void> maintain();
   // Retires the entries of the log at the path `folder`, if any is for a segment that begins below

@@ -11,7 +11,7 @@ inline io::IoResult<bool> write_frame(Journal& journal, const Journal::Frame& fr
   if (frame.sectors.empty()) return true;
   return journal.finish(frame.generation,
                         frame.is_in_first_block
-                            ? journal.write_first(frame)
+                            ? journal.write(frame)
                             : frame.file->write_through(frame.sectors, frame.position));
 }
 
