@@ -146,6 +146,27 @@ TEST_F(ShareSplit, ReleasesAtAllReactors) {
   EXPECT_EQ(node.broker()->node().shares->session_count(), 1U);
 }
 
+// Goal: the end of a connection does not overtake the acknowledgements that came on it.
+TEST_F(ShareSplit, AcknowledgesBeforeItReleases) {
+  open(ann);
+  open(bob);
+  produce_to_all(1);
+  ASSERT_EQ(sum(take(ann, 500)), kPartitionCount);
+  wire::ShareFetchRequest request{.group_id = "g", .member_id = ann.id};
+  request.share_session_epoch = ann.epoch;
+  auto& partitions = request.topics.emplace_back(topic).partitions;
+  for (std::int32_t i = 0; i < kPartitionCount; ++i) {
+    partitions.push_back(
+        {.partition_index = i, .acknowledgement_batches = {{.acknowledge_types = {1}}}});
+  }
+  base::Bytes frame = sim::framed(request, 2, 1);
+  ann.client->handler->on_data(frame);
+  ann.client->is_closed = true;
+  std::exchange(ann.client->handler, nullptr)->on_closed("reset");
+  world.run_for(100ms);
+  EXPECT_EQ(take(bob, 500), Counts());
+}
+
 // Goal: a request whose acquisitions are all refused starts over instead of returning nothing.
 TEST_F(ShareSplit, StartsOverAfterAReset) {
   open(ann);

@@ -84,9 +84,18 @@ void SharePartitions::end_connection(std::uint64_t connection) {
   for (const auto& [group, holder] : ended) release(group, holder);
 }
 
+// A request reaches most homes through another one. Its acknowledgements would be refused after the
+// release, so that waits until every home has passed on what it had been given.
 void SharePartitions::release(const std::string& group, const share::HolderPtr& holder) {
-  for (share::ShareReactor* home : homes_of(group)) {
-    home->executor().post([home, group, holder] { home->release(group, *holder); });
+  const std::vector<share::ShareReactor*> homes = homes_of(group);
+  const auto left = std::make_shared<std::atomic<std::size_t>>(homes.size());
+  for (share::ShareReactor* home : homes) {
+    home->executor().post([home, homes, left, group, holder] {
+      if (--*left > 0) return;
+      if (homes.size() == 1) return home->release(group, *holder);
+      for (share::ShareReactor* each : homes)
+        each->executor().post([each, group, holder] { each->release(group, *holder); });
+    });
   }
 }
 
