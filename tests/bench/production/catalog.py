@@ -85,7 +85,7 @@ WORKLOADS = (
              (Metric("pause_s", "longest wait, s", is_headline=True),), stage=Stage.FAILOVER),
     Workload("memory", "No load", loads.memory,
              (Metric("node_mb", "RSS of a single node, MB", 20, is_absolute=True),
-              Metric("broker_mb", "RSS of a broker, MB", is_headline=True)), stage=Stage.FRESH),
+              Metric("broker_mb", "RSS of a broker and its controller, MB", is_headline=True)), stage=Stage.FRESH),
     Workload("idle", "10,000 idle partitions", loads.idle, (Metric("cores_percent", "CPU, % of a core"),),
              stage=Stage.LAST, is_default=False),
     Workload("bulk-plaintext", "Bulk produce without TLS", loads.bulk, (CPU, headline(RATE)), "plaintext"),

@@ -213,6 +213,7 @@ class Moldau(Cluster):
             member.before_exec = die_with_parent
         for broker in self.brokers:
             broker.settings |= PROMPT_DELETION
+            del broker.settings["moldau.reactors"]  # The harness sets it, and users do not.
         if site.certificates:
             for member in self.members:
                 member.settings["moldau.node.tls.location"] = site.certificates.of_node(member.name)

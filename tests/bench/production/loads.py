@@ -202,7 +202,8 @@ def memory(client: Client) -> Figures:
             node.kill()
     else:
         time.sleep(seconds)
-    return figures | {"broker_mb": max(broker.memory() for broker in cluster.brokers) / 1e6}
+    # Kafka's brokers are also its controllers.
+    return figures | {"broker_mb": sum(member.memory() for member in cluster.members) / len(cluster.brokers) / 1e6}
 
 
 def idle(client: Client) -> Figures:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from bench.production import rules
-from bench.production.catalog import BY_NAME, WORKLOADS, Stage
+from bench.production.catalog import BY_NAME, KAFKA, MOLDAU, WORKLOADS, Stage
 from bench.production.client import Figures
 from bench.production.volume import Limits
 from harness.checks import check
@@ -91,6 +91,11 @@ def flaws(name: str, result: Result) -> Iterator[str]:
     measured = [figures["seconds"] for pair in result.pairs for figures in pair.values() if stage == Stage.WARM]
     if round(min([result.seconds, *measured])) < rules.SECONDS_MIN:
         yield f"a measurement lasted less than {rules.SECONDS_MIN} s"
+    if any(KAFKA not in pair or MOLDAU not in pair for pair in result.pairs):
+        yield "it does not have both Kafka and Moldau"
+    elif stage == Stage.WARM and not rules.stayed_warm(result.warm_up.get(KAFKA, []),
+                                                       [pair[KAFKA] for pair in result.pairs]):
+        yield "Kafka was not warm"
     if result.volume and not all(rules.meets(Limits(**result.volume["limits"]), each)
                                  for each in result.volume["measured"]):
         yield "a volume did not have its limits"

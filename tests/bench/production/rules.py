@@ -32,6 +32,11 @@ def kept_falling(costs: Sequence[float]) -> bool:
     return list(costs) == sorted(costs, reverse=True) and costs[-1] < (1 - PAIRS_FALL_MAX) * costs[0]
 
 
+def stayed_warm(rounds: Sequence[Mapping[str, float]], pairs: Sequence[Mapping[str, float]]) -> bool:
+    costs = [each["cpu_us_per_record"] for each in pairs if "cpu_us_per_record" in each]
+    return bool(rounds) and is_warm(rounds) and not (costs and kept_falling(costs))
+
+
 def is_sustained(first_p50_ms: float, last_p50_ms: float) -> bool:
     """Takes the median latencies of the first and the last third of a load on a fixed schedule.
 

@@ -17,6 +17,7 @@ ORIGIN = {"commit": "a" * 40, "dirty": False, "page_cache": "cgroup v1",
                       "dirty_expire_s": 30},
           "versions": {"moldau": "moldau 1 (commit aaaaaaa)", "librdkafka": "2", "openssl": "3"}}
 VOLUME = {"iops": 3010, "mb_per_s": 126, "overwrite_sync_ms": 1.1, "append_sync_ms": 3.3}
+COST = "cpu_us_per_record"
 
 
 def result_of(key, kafka, moldau, **more):
@@ -26,7 +27,8 @@ def result_of(key, kafka, moldau, **more):
 
 
 def complete():
-    return {each.name: result_of(each.metrics[-1].key, [2, 2, 2], [1, 1, 1]) for each in WORKLOADS if each.is_default}
+    return {each.name: result_of(each.metrics[-1].key, [2, 2, 2], [1, 1, 1], warm_up={KAFKA: [{COST: 2}] * 6})
+            for each in WORKLOADS if each.is_default}
 
 
 def refusal(action):
@@ -35,6 +37,16 @@ def refusal(action):
     except Failed as failure:
         return str(failure)
     return ""
+
+
+def test_only_a_warm_kafka_is_published():
+    warm = {KAFKA: [{COST: 9}] * 6}
+    for result, want in [(result_of(COST, [9, 9, 9], [1, 1, 1], warm_up=warm), []),
+                         (result_of(COST, [9, 9, 9], [1, 1, 1], warm_up={KAFKA: [{COST: 9}]}), ["Kafka was not warm"]),
+                         (result_of(COST, [9, 6, 3], [1, 1, 1], warm_up=warm), ["Kafka was not warm"]),
+                         (Result(ORIGIN, 30, pairs=[{MOLDAU: {"seconds": 30}}] * 3),
+                          ["it does not have both Kafka and Moldau"])]:
+        equal(list(results.flaws("bulk", result)), want, "the flaws")
 
 
 def test_a_cost_is_warm_when_it_has_stopped_falling():
