@@ -13,12 +13,16 @@ Replicator::Replicator(Node& node, base::Random random, Options options)
 
 Replicator::~Replicator() = default;
 
-Replicator::Loop& Replicator::loop(const LoopId& id) {
+Replicator::Loop& Replicator::loop(const LoopId& id, std::size_t fetcher_count) {
   Loop& out = loops_[id];
   if (out.loop != nullptr) return out;
   Reactor& reactor = node_.reactor_for(static_cast<std::uint32_t>(loops_.size()));
   FetchLoop::Options options = options_.fetch;
   options.leader = id.first;
+  // Together they take as much memory as one fetcher, and exceed a throttle by as little.
+  if (options_.fetchers == 0)
+    options.response_bytes_max =
+        std::max(options.response_bytes_max / static_cast<int>(fetcher_count), 1);
   out.executor = &reactor.executor;
   out.loop = std::make_shared<FetchLoop>(
       reactor.executor, reactor.net, node_.diag,
@@ -36,7 +40,7 @@ void Replicator::on_change(const meta::Image& after, const meta::Delta& delta) {
           : default_fetchers_per_leader(node_.reactors.size(), after.brokers().size());
   for (const auto& [id, topic] : delta.topics) look_at(topic, id, fetcher_count, orders);
   for (auto& [id, ordered] : orders) {
-    Loop& each = loop(id);
+    Loop& each = loop(id, fetcher_count);
     tell_leader(id, each, after);
     each.executor->post([fetches = each.loop, what = std::move(ordered)]() mutable {
       if (!what.remove.empty()) fetches->remove(what.remove);

@@ -60,7 +60,7 @@ class Replicator {
   void look_at(const meta::TopicDelta& topic, base::Uuid id, std::size_t fetcher_count,
                std::map<LoopId, Orders>& orders);
   void leave(const FollowKey& key, std::map<LoopId, Orders>& orders);
-  Loop& loop(const LoopId& id);
+  Loop& loop(const LoopId& id, std::size_t fetcher_count);
   void tell_leader(const LoopId& id, Loop& loop, const meta::Image& image);
 
   Node& node_;

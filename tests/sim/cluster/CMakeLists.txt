@@ -38,7 +38,7 @@ moldau_library(sim_tier
     tier/tiered_cluster.cc tier/tiered_failback.cc tier/tiered_gaps.cc
     tier/tiered_operations.cc tier/tiered_unclean.cc tier/tiered_workload.cc
   DEPS sim_cluster sim_share)
-moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc DEPS sim_cluster)
+moldau_test(sim_dead_directory_test SOURCES dead_directory_test.cc fetchers_test.cc DEPS sim_cluster)
 
 # The same with seeded defects.
 find_package(nlohmann_json REQUIRED)  # The second copy of `admin` links it.
