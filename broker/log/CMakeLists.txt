@@ -22,7 +22,8 @@ moldau_test(broker_log_test PARSES
     producers_test.cc compaction/cleaner_test.cc compaction/compaction_state_test.cc
     compaction/compact_filter_test.cc compaction/compact_plan_test.cc compaction/key_map_test.cc
     directories/checkpoint_test.cc directories/log_directories_test.cc directories/log_directory_space_test.cc
-    directories/log_directory_test.cc durability/flusher_test.cc durability/journal_test.cc
+    directories/log_directory_test.cc durability/flusher_test.cc
+    durability/flusher_journal_test.cc durability/journal_test.cc
     durability/sync_scope_test.cc recovery/flipped_bit_test.cc recovery/known_damage_test.cc recovery/recovery_indexes_test.cc
     recovery/recovery_extent_test.cc recovery/scrubber_test.cc retention/retention_rules_test.cc
     retention/retention_test.cc segments/batch_scanner_test.cc segments/copy_file_test.cc segments/index_test.cc
