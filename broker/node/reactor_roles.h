@@ -27,7 +27,7 @@ constexpr std::size_t default_fetchers_per_leader(std::size_t reactor_count,
 // A request costs a wake-up for each reactor that has one of its share partitions, so a group uses
 // only some of them.
 constexpr std::size_t reactors_per_share_group(std::size_t reactor_count) {
-  return std::clamp<std::size_t>(reactor_count / 4, 1, 8);
+  return reactor_count < 8 ? 1 : std::min<std::size_t>(reactor_count / 2, 16);
 }
 
 }  // namespace broker

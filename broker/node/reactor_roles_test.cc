@@ -16,6 +16,15 @@ TEST(ReactorRoles, SmallMachinesDivideNothing) {
   EXPECT_EQ(default_fetchers_per_leader(2, 2), 1U);
 }
 
+// Goal: up to 32 reactors, none gets more than twice its share of one group's partitions.
+TEST(ReactorRoles, AShareGroupUsesHalfOfALargeMachine) {
+  for (std::size_t reactors = 8; reactors <= 32; reactors += 2) {
+    EXPECT_EQ(2 * reactors_per_share_group(reactors), reactors);
+    EXPECT_LE(reactors_per_share_group(reactors), serving_reactor_count(reactors));
+  }
+  EXPECT_EQ(reactors_per_share_group(128), 16U);
+}
+
 // Goal: no reactor gets more than twice its share of the fetchers, which are placed in turn.
 // Method: all sizes of large machines and clusters.
 TEST(ReactorRoles, FetchersCoverTheServingReactors) {
