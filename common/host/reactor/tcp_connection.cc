@@ -274,8 +274,11 @@ void TcpConnection::acknowledge_now() {
   setsockopt(socket_.get(), IPPROTO_TCP, TCP_QUICKACK, &on, sizeof on);
 }
 
-// A long frame comes in many pieces, and none is worth a wake before the last.
+// A long frame comes in many pieces, and none is worth a wake before the last. A TLS client is the
+// exception, because it may send each small record in a packet of its own, as librdkafka does. It
+// then fills its congestion window with too few bytes for the kernel to acknowledge them at once.
 void TcpConnection::await_rest() {
+  if (tls_ && !is_tls_client_) return;
   const std::size_t here = input_.size() + (tls_ ? kRecordBytesMax : 0);
   const std::size_t rest = wanted_ - std::min(wanted_, here);
   const int low_water = rest < kLowWaterMin ? 1 : static_cast<int>(std::min(rest, kLowWaterMax));

@@ -14,6 +14,7 @@
 #include "common/host/system_clock.h"
 #include "common/host/tls/ca.h"
 #include "common/host/tls/tls_context.h"
+#include "common/host/tls/tls_net.h"
 
 namespace host {
 namespace {
@@ -57,6 +58,30 @@ class TcpConnectionTest : public testing::Test {
   io::Connection& connection() { return *connection_; }
   TlsStream& peer() { return *peer_; }
 
+  // A new client sends the beginning of a long frame. Returns how many bytes then wake the server.
+  int low_water_within_a_frame(bool uses_tls) {
+    std::array<int, 2> ends{};
+    EXPECT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+    const Descriptor client_socket(ends[0]);
+    reactor_.adopt(ends[1], offering({.clients = server_context_.get()}, frames(echo)));
+    const std::string beginning = frame(std::string(100 << 10, 'x')).substr(0, 1000);
+    TlsStream client(ends[0], *client_context_, "localhost");
+    if (uses_tls) {
+      for (int round = 0; round < 4; ++round) {
+        EXPECT_TRUE((client.is_secured() || client.handshake()) && client.flush());
+        run_turn([] {});
+      }
+      EXPECT_TRUE(client.write(std::as_bytes(std::span(beginning))) && client.flush());
+    } else {
+      EXPECT_EQ(send(ends[0], beginning.data(), beginning.size(), 0), std::ssize(beginning));
+    }
+    for (int turn = 0; turn < 2; ++turn) run_turn([] {});
+    int bytes = 0;
+    socklen_t size = sizeof bytes;
+    EXPECT_EQ(getsockopt(ends[1], SOL_SOCKET, SO_RCVLOWAT, &bytes, &size), 0);
+    return bytes;
+  }
+
  private:
   static KeyStore issued(const std::string& name, const KeyStore* by) {
     const base::WallMs now = SystemClock().wall_ms();
@@ -98,6 +123,12 @@ TEST_F(TcpConnectionTest, CountsUnsentCiphertextAsQueued) {
   }
   EXPECT_TRUE(is_closed);
   EXPECT_EQ(received_size, kMessageSize);
+}
+
+// Goal: the server reads, and so acknowledges, every small TLS record. Other frames wake it once.
+TEST_F(TcpConnectionTest, WakesForEachPieceOnlyOfATlsClient) {
+  EXPECT_EQ(low_water_within_a_frame(/*uses_tls=*/true), 1);
+  EXPECT_GT(low_water_within_a_frame(/*uses_tls=*/false), 90 << 10);
 }
 
 // Goal: epoll forgets a closed connection, although a forked child may have a copy of its socket.
