@@ -80,14 +80,15 @@ class ShareSplit : public ShareApi {
   void open(Member& member) { EXPECT_EQ(take(member, 1), Counts()); }
 };
 
-// Goal: eight reactors fill one response exactly to its limit, and the queue has one series.
+// Goal: more than eight reactors fill one response exactly to its limit, and the queue has one
+// series.
 TEST_F(ShareSplit, DividesTheLimitAmongReactors) {
   open(ann);
   produce_to_all(3);
   EXPECT_EQ(sum(take(ann, 40)), 40);
   EXPECT_EQ(sum(take(ann, 40)), 8);
   const SharePartitions& shares = *node.broker()->node().shares;
-  EXPECT_EQ(
+  EXPECT_GT(
       std::ranges::count_if(shares.stats(), [](auto* it) { return it->acquired.value() > 0; }), 8);
   world.run_for(2s);
   ASSERT_EQ(shares.gauges().size(), 1U);

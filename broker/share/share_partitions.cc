@@ -8,6 +8,7 @@
 #include "broker/share/share_reactor.h"
 #include "broker/share/split_request.h"
 #include "common/base/crc32c.h"
+#include "common/base/random.h"
 
 namespace broker {
 namespace {
@@ -109,8 +110,8 @@ std::function<void()> SharePartitions::submit(share::Request request, io::Execut
     if (const auto whole = weak.lock()) whole->cancel();
   };
   // A random part chooses its records before the others start, so that none starves.
-  const std::size_t first = scatter(
-      static_cast<std::uint64_t>(node_.clock.now().time_since_epoch().count()), homes.size());
+  const auto seed = static_cast<std::uint64_t>(node_.clock.now().time_since_epoch().count());
+  const std::size_t first = base::Random(seed).below(homes.size());
   io::Executor& executor = homes[first]->executor();
   executor.post([first, homes = std::move(homes), operations = std::move(operations)]() mutable {
     homes[first]->start(std::move(operations[first]));
