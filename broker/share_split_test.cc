@@ -80,16 +80,16 @@ class ShareSplit : public ShareApi {
   void open(Member& member) { EXPECT_EQ(take(member, 1), Counts()); }
 };
 
-// Goal: more than eight reactors fill one response exactly to its limit, and the queue has one
-// series.
+// Goal: several reactors fill one response exactly to its limit, and the queue has one series.
+// The hash puts the 16 partitions on 15 of the group's 16 reactors.
 TEST_F(ShareSplit, DividesTheLimitAmongReactors) {
   open(ann);
   produce_to_all(3);
   EXPECT_EQ(sum(take(ann, 40)), 40);
   EXPECT_EQ(sum(take(ann, 40)), 8);
   const SharePartitions& shares = *node.broker()->node().shares;
-  EXPECT_GT(
-      std::ranges::count_if(shares.stats(), [](auto* it) { return it->acquired.value() > 0; }), 8);
+  EXPECT_EQ(
+      std::ranges::count_if(shares.stats(), [](auto* it) { return it->acquired.value() > 0; }), 15);
   world.run_for(2s);
   ASSERT_EQ(shares.gauges().size(), 1U);
   EXPECT_EQ(shares.gauges()[0].acquired, 48);
