@@ -1,7 +1,6 @@
 #include "broker/api/records/fetch.h"
 
 #include <algorithm>
-#include <array>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -18,22 +17,11 @@ namespace {
 
 using wire::ErrorCode;
 
-// A slice shorter than this is read from the medium on the reactor: asking costs more.
-constexpr std::uint64_t kProbedBytes = 64 << 10;
 // At least, so that what may be sent is worth an answer.
 constexpr base::Duration kThrottlePause = std::chrono::milliseconds(10);
 // A follower reports its progress in quiet partitions this many times in replica.lag.time.max.ms.
 constexpr std::int64_t kReportsPerLagTime = 10;
 constexpr base::Duration kLongWait = std::chrono::seconds(10);
-
-bool is_cached(const io::FileSlice& slice) {
-  std::array<std::byte, 1> probe;
-  for (const std::uint64_t at : {std::uint64_t{0}, slice.length / 2, slice.length - 1}) {
-    auto got = slice.file->read_cached_at(probe, slice.position + at);
-    if (!got && got.error().code == EAGAIN) return false;
-  }
-  return true;
-}
 
 // Who fetches, when it is a replica.
 std::optional<ReadRequest::Follower> follower_of(const Context& context,
@@ -376,22 +364,6 @@ void FetchOperation::stop_waiting() {
     item.waiting = false;
   }
   if (const auto quiet = quiet_.lock()) quiet->stop_waiting(*this);
-}
-
-bool FetchOperation::warm_up() {
-  if (reader_.may_block()) return true;
-  std::vector<io::FileSlice> cold;
-  for (const auto& item : items_) {
-    if (item.answer.cold) cold.push_back(*item.answer.cold);
-    if (!item.answer.slice || item.answer.slice->bytes.length < kProbedBytes) continue;
-    if (!is_cached(item.answer.slice->bytes)) cold.push_back(item.answer.slice->bytes);
-  }
-  if (cold.empty()) return true;
-  reader_.warm_up(std::move(cold), [self = shared_from_this()] {
-    self->read();
-    self->finish();
-  });
-  return false;
 }
 
 }  // namespace broker::api

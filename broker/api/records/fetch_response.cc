@@ -1,4 +1,5 @@
 // The part of Fetch that turns what was read into the response.
+#include <array>
 #include <utility>
 
 #include "broker/api/leader_hints.h"
@@ -7,8 +8,39 @@
 #include "broker/partition/replication_throttle.h"
 
 namespace broker::api {
+namespace {
 
 using wire::ErrorCode;
+
+// A slice shorter than this is read from the medium on the reactor: asking costs more.
+constexpr std::uint64_t kProbedBytes = 64 << 10;
+
+bool is_cached(const io::FileSlice& slice) {
+  std::array<std::byte, 1> probe;
+  for (const std::uint64_t at : {std::uint64_t{0}, slice.length / 2, slice.length - 1}) {
+    auto got = slice.file->read_cached_at(probe, slice.position + at);
+    if (!got && got.error().code == EAGAIN) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+bool FetchOperation::warm_up() {
+  if (reader_.may_block()) return true;
+  std::vector<io::FileSlice> cold;
+  for (const auto& item : items_) {
+    if (item.answer.cold) cold.push_back(*item.answer.cold);
+    if (!item.answer.slice || item.answer.slice->bytes.length < kProbedBytes) continue;
+    if (!is_cached(item.answer.slice->bytes)) cold.push_back(item.answer.slice->bytes);
+  }
+  if (cold.empty()) return true;
+  reader_.warm_up(std::move(cold), [self = shared_from_this()] {
+    self->read();
+    self->finish();
+  });
+  return false;
+}
 
 bool FetchOperation::is_in_response(const Item& item) const {
   if (!plan_.incremental || !item.target->told) return true;
