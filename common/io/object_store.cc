@@ -38,6 +38,7 @@ std::uint64_t PutObject::size() const {
 }
 
 ObjectLane PutObject::lane() const {
+  if (is_replication) return ObjectLane::kReplication;
   const bool has_file = std::ranges::any_of(
       body, [](const Piece& piece) { return std::holds_alternative<FileSlice>(piece); });
   return has_file || size() > kSmallBytesMax ? ObjectLane::kUpload : ObjectLane::kSmall;

@@ -7,7 +7,7 @@
 // times before it fails. A write that failed may still take effect, even much later, and so may an
 // earlier attempt of one that succeeded. Reads and lists see every write that has succeeded.
 //
-// Requests wait in three lanes, so that none of them can starve another. The queues have no bound,
+// Requests wait in four lanes, so that none of them can starve another. The queues have no bound,
 // so callers limit how many requests they have outstanding.
 #pragma once
 
@@ -56,7 +56,7 @@ struct ObjectError {
 template <class T>
 using ObjectResult = std::expected<T, ObjectError>;
 
-enum class ObjectLane : std::uint8_t { kSmall, kRead, kUpload };
+enum class ObjectLane : std::uint8_t { kSmall, kRead, kUpload, kReplication };
 
 // Creates or replaces an object, which appears whole or not at all. The store verifies a checksum
 // of the bytes that were read here. A body with a file slice or of more than kSmallBytesMax uses
@@ -72,6 +72,7 @@ struct PutObject {
   // If it returns false, the request fails with kCancelled and no object appears.
   std::move_only_function<bool(base::BytesView bytes)> inspect;
   bool is_urgent = false;  // It goes before the waiting requests of its lane that are not urgent.
+  bool is_replication = false;  // Followers wait for it, so it uses their lane whatever its size.
 
   std::uint64_t size() const;
   ObjectLane lane() const;

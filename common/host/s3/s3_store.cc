@@ -25,6 +25,7 @@ namespace {
 // Small requests mostly wait, and a restore makes several for each partition.
 constexpr std::size_t kSmallLaneThreads = 32;
 constexpr std::size_t kTransferLaneThreads = 10;
+constexpr std::size_t kReplicationLaneThreads = 64;
 constexpr std::size_t kSingleDeletesAtOnce = 8;
 
 // These are the values of the label `kind`, in the order of io::ObjectError::Kind.
@@ -126,7 +127,8 @@ class RealS3Store final : public S3Store {
         transport_(options, std::move(address), std::move(source), clock, diag),
         lanes_{{{kSmallLaneThreads, false, diag},
                 {kTransferLaneThreads, true, diag},
-                {kTransferLaneThreads, true, diag}}} {}
+                {kTransferLaneThreads, true, diag},
+                {kReplicationLaneThreads, false, diag}}} {}
   ~RealS3Store() override { stop(); }
 
   const std::string& bucket() const override { return transport_.address().bucket; }
@@ -190,7 +192,7 @@ class RealS3Store final : public S3Store {
   S3Transport transport_;
   BlobLister blob_lister_{transport_};
   std::array<std::atomic<std::uint64_t>, kObjectErrorLabels.size()> errors_{};
-  std::array<S3Lane, 3> lanes_;  // by io::ObjectLane
+  std::array<S3Lane, 4> lanes_;  // by io::ObjectLane
 };
 
 // A request with an empty key would go to the bucket itself, and could create or delete it.
@@ -275,7 +277,7 @@ void RealS3Store::add_metrics(Metrics& metrics) {
                     {{"kind", kObjectErrorLabels[i]}},
                     [this, i] { return static_cast<double>(errors_[i].load()); });
   }
-  constexpr std::array kLanes = {"small", "read", "upload"};
+  constexpr std::array kLanes = {"small", "read", "upload", "replication"};
   for (std::size_t i = 0; i < kLanes.size(); ++i) {
     metrics.gauge("moldau_s3_waiting_requests", "Operations on the bucket that wait for a thread.",
                   {{"lane", kLanes[i]}},
