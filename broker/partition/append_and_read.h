@@ -52,6 +52,7 @@ struct ReadRequest {
     base::Offset log_start{-1};  // where its own log begins; -1: it does not say
     bool is_progress = false;
     bool has_gap = false;
+    bool awaits_uploads = false;                   // It replicates through the bucket.
     std::int64_t throttled_bytes_max = INT64_MAX;  // if it is throttled: what may be sent to it
     std::optional<CopyTerms> terms;                // Followers of earlier releases show none.
     EpochEnd epoch_end{base::LeaderEpoch(-1), base::Offset(-1)};  // See FollowState.
@@ -74,6 +75,8 @@ struct ReadAnswer {
   base::Offset last_stable{-1};
   base::Offset log_start{-1};
   base::Offset local_start{-1};
+  base::Offset log_end{-1};
+  std::uint64_t truncation_count = 0;  // See Log::truncations().
   std::optional<base::Offset> copied;  // the bucket has the records below it
   // Set instead of `slice` for a consumer at the leader: only the bucket has what it may read next.
   bool remote = false;

@@ -52,6 +52,8 @@ ErrorCode check_reader(const LockedPartition& locked, const ReadRequest& request
   }
   answer.log_start = locked.log->start_offset();
   answer.local_start = locked.log->local_start_offset();
+  answer.log_end = locked.log->end_offset();
+  answer.truncation_count = locked.log->truncations();
   answer.copied = locked.log->copied_offset();
   if (request.last_fetched_epoch && !MUTANT("node-finds-no-divergence")) {
     const auto end = locked.end_of_epoch(*request.last_fetched_epoch);
@@ -100,7 +102,8 @@ Leadership::Fetch fetch_of(const ReadRequest& request) {
           .epoch = request.follower->epoch,
           .offset = request.from,
           .log_start = request.follower->log_start,
-          .has_gap = request.follower->has_gap};
+          .has_gap = request.follower->has_gap,
+          .awaits_uploads = request.follower->awaits_uploads && request.bytes_max > 1};
 }
 
 // The follower may have acknowledged records, or an acknowledged deletion, that we have lost.
@@ -201,6 +204,16 @@ void read_records(LockedPartition& locked, const ReadRequest& request, ReadAnswe
   answer.slice = std::move(*slice);
 }
 
+// A follower on a full disk asks for one byte, and does not mean to advance. One that waits for an
+// upload may repeat its offset many times.
+bool should_advance(const ReadRequest& request, const Leadership* led) {
+  if (!request.follower || !request.follower->is_progress || request.bytes_max <= 1) return false;
+  if (!request.follower->awaits_uploads) return true;
+  const auto known = led->followers().find(request.follower->id);
+  return known == led->followers().end() || !known->second.caught_up_at ||
+         request.follower->now - *known->second.caught_up_at > Leadership::kUploadDelayMax;
+}
+
 // A follower that compares records acknowledges only those below `from`, but its whole log is
 // checked.
 const ReadRequest& request_at_end(const ReadRequest& request, std::optional<ReadRequest>& copy) {
@@ -266,10 +279,8 @@ ReadAnswer Partition::read(const ReadRequest& request) {
       answer.read_there = led->reader_among(request.nearby, request.from);
     }
     if (!answer.read_there) read_records(locked, request, answer);
-    // A follower on a full disk asks for one byte, and does not mean to advance.
-    const bool wants_records =
-        request.follower && request.follower->is_progress && request.bytes_max > 1;
-    if (wants_records && (answer.slice || answer.error == ErrorCode::kKafkaStorageError)) {
+    if (should_advance(request, led) &&
+        (answer.slice || answer.error == ErrorCode::kKafkaStorageError)) {
       if (stalled_.note_answer(request.follower->id, request.from))
         locked.later.stalled_at = request.from;
     } else if (answer.error == ErrorCode::kKafkaStorageError && stalled_.note_failure()) {

@@ -136,8 +136,15 @@ Leadership::Taken Leadership::on_fetch(const Fetch& fetch, base::Instant now) {
   }
   if (fetch.epoch.value() >= 0) follower.epoch = fetch.epoch;
   follower.offset = fetch.offset;
-  follower.fetched_at = now_;
-  follower.end_at_fetch = end_;
+  // Under steady writes, the uploads never reach our end at the previous fetch. Such a follower is
+  // compared with our end at an earlier one, and has caught up to that time when it gets there.
+  const bool keeps_goal = fetch.awaits_uploads && follower.fetched_at &&
+                          fetch.offset < follower.end_at_fetch &&
+                          now_ - *follower.fetched_at < kUploadDelayMax;
+  if (!keeps_goal) {
+    follower.fetched_at = now_;
+    follower.end_at_fetch = end_;
+  }
   follower.log_start = fetch.log_start;
   follower.has_gap = fetch.has_gap && !MUTANT("replica-joins-with-a-gap");
   if (is_eligible(fetch.id) && !is_handing_over() && trust() != LogTrust::kConfirmed) {

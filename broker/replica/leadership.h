@@ -113,9 +113,12 @@ class Leadership {
     base::BrokerId id;
     base::BrokerEpoch epoch;  // -1 unknown
     base::Offset offset;
-    base::Offset log_start{-1};  // where its log begins
-    bool has_gap = false;        // It has lost records below `offset`.
+    base::Offset log_start{-1};   // where its log begins
+    bool has_gap = false;         // It has lost records below `offset`.
+    bool awaits_uploads = false;  // It gets only those records that have reached the bucket.
   };
+  // Records take at most this long through the bucket.
+  static constexpr base::Duration kUploadDelayMax = std::chrono::seconds(5);
   enum class Taken : std::uint8_t {
     kTaken,
     kNotReplica,  // not one of the partition's replicas, as far as we know
