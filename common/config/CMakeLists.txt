@@ -9,7 +9,7 @@ moldau_library(config
     defs/broker_inert_defs.cc defs/broker_inert_group_defs.cc defs/broker_listener_defs.cc defs/broker_log_defs.cc
     defs/broker_security_defs.cc defs/broker_txn_defs.cc defs/group_defs.cc defs/topic_defs.cc load/foreign_keys.cc
     load/from_kafka.cc load/image_variables.cc load/properties.cc load/text_file.cc load/units.cc load/variables.cc
-    load/yaml_config.cc load/client_properties.cc memory_defaults.cc
+    load/yaml_config.cc load/client_properties.cc memory_defaults.cc defs/transport_defs.cc
   DEPS auth base record)
 pkg_check_modules(re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
 target_link_libraries(config PRIVATE yaml-cpp PkgConfig::re2)

@@ -23,8 +23,8 @@ const std::vector<Def>& all_broker_defs() {
          {effective_broker_defs(), effective_broker_log_defs(), effective_broker_cluster_defs(),
           effective_broker_group_defs(), broker_share_defs(), broker_streams_defs(),
           broker_telemetry_defs(), broker_schema_defs(), broker_tier_defs(), broker_bucket_defs(),
-          effective_broker_txn_defs(), security_defs(), listener_defs(), inert_broker_defs(),
-          inert_broker_group_defs(), harmless_broker_defs()})
+          broker_transport_defs(), effective_broker_txn_defs(), security_defs(), listener_defs(),
+          inert_broker_defs(), inert_broker_group_defs(), harmless_broker_defs()})
       defs.insert(defs.end(), table.begin(), table.end());
     std::ranges::sort(defs, {}, &Def::name);
     return defs;
@@ -35,7 +35,7 @@ const std::vector<Def>& all_broker_defs() {
 const std::vector<Def>& all_topic_defs() {
   static const std::vector<Def> kAll = [] {
     std::vector<Def> defs;
-    for (const auto& table : {topic_defs(), topic_schema_defs()})
+    for (const auto& table : {topic_defs(), topic_schema_defs(), topic_transport_defs()})
       defs.insert(defs.end(), table.begin(), table.end());
     std::ranges::sort(defs, {}, &Def::name);
     return defs;

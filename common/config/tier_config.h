@@ -63,6 +63,11 @@ struct TierConfig {
   std::int64_t orphan_interval_ms = 0;
   std::int32_t merge_segments = 0;  // Up to this many small segments become one.
 
+  std::string replication_transport = "direct";
+  std::int32_t replication_interval_ms = 0;
+  std::int32_t replication_timeout_ms = 0;
+  std::int64_t replication_bytes_per_second_min = 0;
+
   std::int64_t owner_timeout_ms = 0;
   std::int64_t backup_interval_ms = 0;
   std::int64_t backup_retention_ms = 0;

@@ -15,6 +15,7 @@ inline constexpr std::int64_t kMsPerHour = 3'600'000;
 
 std::span<const Def> topic_defs();
 std::span<const Def> topic_schema_defs();
+std::span<const Def> topic_transport_defs();
 std::span<const Def> effective_broker_defs();
 std::span<const Def> effective_broker_log_defs();
 std::span<const Def> effective_broker_cluster_defs();
@@ -25,6 +26,7 @@ std::span<const Def> broker_telemetry_defs();
 std::span<const Def> broker_schema_defs();
 std::span<const Def> broker_tier_defs();
 std::span<const Def> broker_bucket_defs();
+std::span<const Def> broker_transport_defs();
 std::span<const Def> effective_broker_txn_defs();
 std::span<const Def> security_defs();
 std::span<const Def> listener_defs();  // those that a listener may have for itself

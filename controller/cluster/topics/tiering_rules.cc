@@ -3,12 +3,15 @@
 #include <optional>
 #include <utility>
 
+#include "common/meta/transport.h"
+
 namespace controller::cluster {
 namespace {
 
 // A controller that has just become active has not heard from every broker. A broker without a
 // bucket that it misses now is refused when it registers again.
-std::optional<std::string> missing_bucket(const meta::Image& image, const Settings& settings) {
+std::optional<std::string> missing_bucket(const std::string& refusal, const meta::Image& image,
+                                          const Settings& settings) {
   bool is_known = image.bucket() != nullptr;
   std::optional<base::BrokerId> without;
   for (const auto& [id, broker] : image.brokers()) {
@@ -18,11 +21,12 @@ std::optional<std::string> missing_bucket(const meta::Image& image, const Settin
     if (!told->second && !without) without = id;
   }
   if (!is_known) {
-    return "The topic cannot be tiered, because the brokers have no bucket. Set moldau.s3.bucket "
+    return refusal +
+           ", because the brokers have no bucket. Set moldau.s3.bucket "
            "on all brokers, or spec.tieredStorage in the Cluster.";
   }
   if (!without) return std::nullopt;
-  return "The topic cannot be tiered, because broker " + std::to_string(without->value()) +
+  return refusal + ", because broker " + std::to_string(without->value()) +
          " has no bucket. Restart it with moldau.s3.bucket.";
 }
 
@@ -33,7 +37,13 @@ std::optional<std::string> why_not_tiered(const std::string& name, const meta::C
   const meta::Configs& before = topic == nullptr ? none : topic->configs;
   if (meta::enables_tiering(after) && !meta::enables_tiering(before)) {
     if (meta::is_internal_topic(name)) return "The internal topic " + name + " cannot be tiered.";
-    if (auto why = missing_bucket(image, settings)) return why;
+    if (auto why = missing_bucket("The topic cannot be tiered", image, settings)) return why;
+  }
+  if (meta::replicates_through_bucket(after) && !meta::replicates_through_bucket(before)) {
+    if (meta::is_internal_topic(name))
+      return "The internal topic " + name + " always replicates directly.";
+    if (auto why = missing_bucket("The topic cannot replicate through the bucket", image, settings))
+      return why;
   }
   const auto& refusal = settings.config_rules.tiering_refusal;
   if (!refusal) return std::nullopt;

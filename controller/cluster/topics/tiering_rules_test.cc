@@ -68,6 +68,18 @@ TEST_F(DecideTiering, NeedsABucketOnAllBrokers) {
   EXPECT_THAT(create_tiered("__share_group_state"), HasSubstr("internal topic"));
 }
 
+// Goal: the bucket as a transport needs a bucket, and going back never does.
+TEST_F(DecideTiering, ChecksTheTransport) {
+  const char* key = "moldau.replication.transport";
+  ASSERT_EQ(create(create_request("t")), ErrorCode::kNone);
+  EXPECT_EQ(change(key, "bucket"), "");
+  settings.has_bucket = {{base::BrokerId(1), true}, {base::BrokerId(2), false}};
+  EXPECT_EQ(change(key, "direct"), "");
+  EXPECT_THAT(change(key, "bucket"), HasSubstr("through the bucket, because broker 2 has no"));
+  ASSERT_EQ(create(create_request("__share_group_state")), ErrorCode::kNone);
+  EXPECT_THAT(change(key, "bucket", "__share_group_state"), HasSubstr("replicates directly"));
+}
+
 // Goal: the refusal names the feature version. Method: a cluster that has not finalized it.
 TEST_F(DecideTiering, NeedsItsFeatureVersion) {
   image = std::make_shared<const meta::Image>();
