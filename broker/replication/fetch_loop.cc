@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/replication/bucket/downloader.h"
 #include "common/base/mutant.h"
 
 namespace broker {
@@ -40,7 +41,10 @@ FetchLoop::FetchLoop(io::Executor& executor, io::Net& net, base::Diag& diag, bas
       commit_timer_([this] { on_commit_timeout(); }),
       rest_timer_([this] { end_rests(); }),
       interrupt_timer_([this] { interrupt(); }),
-      pause_timer_([this] { step(); }) {}
+      pause_timer_([this] { step(); }) {
+  if (options_.downloads)
+    downloader_ = std::make_unique<transport::Downloader>(options_.downloads, executor, diag);
+}
 
 FetchLoop::~FetchLoop() = default;
 
@@ -55,6 +59,7 @@ void FetchLoop::stop() {
   interrupt_timer_.cancel();
   pause_timer_.cancel();
   connection_ = nullptr;
+  downloader_ = nullptr;
 }
 
 // ---- what to follow
@@ -89,6 +94,7 @@ void FetchLoop::assign(std::vector<Assignment> assignments) {
     tags_.emplace(item.tag, each.key);
     item.state = Item::State::kReady;
     item.failures = 0;
+    item.heard_high_watermark = -1;
     dirty_.insert(each.key);
   }
   go_on_soon();
@@ -150,6 +156,7 @@ void FetchLoop::interrupt() {
 void FetchLoop::step() {
   interrupt_timer_.cancel();
   if (stopped_ || !has_address_ || phase_ == Phase::kAsking || pause_timer_.is_set()) return;
+  if (downloader_ && downloader_->is_busy()) return;
   if (flushes_awaited_ > 0) {
     phase_ = Phase::kFlushing;
     return;
@@ -197,15 +204,21 @@ void FetchLoop::on_answer(wire::FetchResponse* response, const io::IoError& erro
   } else {
     session_epoch_ = session_epoch_ == INT32_MAX ? 1 : session_epoch_ + 1;
   }
+  std::vector<Referenced> referenced;
   for (const auto& topic : response->responses) {
     const base::Uuid topic_id = own_topic_id(topic);
     for (const Data& data : topic.partitions) {
       const auto at = items_.find({topic_id, data.partition_index});
       // Given up meanwhile, or given anew: what it says was asked of another assignment.
       if (at == items_.end() || !at->second.sent) continue;
-      take(at, data);
+      if (downloader_ && !data.moldau_ranges.empty()) {
+        referenced.push_back({at->second.tag, data});
+      } else {
+        take(at, data);
+      }
     }
   }
+  if (!referenced.empty()) download(std::move(referenced));
   if (options_.source) wait_for_commits();
   step();
 }
@@ -225,6 +238,7 @@ void FetchLoop::on_top_error(ErrorCode error) {
 }
 
 void FetchLoop::take(Items::iterator at, const Data& data) {
+  at->second.heard_high_watermark = data.high_watermark;
   LeaderAnswer answer;
   answer.leader_epoch = base::LeaderEpoch(at->second.sent->leader_epoch);
   answer.fetch_offset = base::Offset(at->second.sent->fetch_offset);

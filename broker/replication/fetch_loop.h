@@ -33,6 +33,11 @@
 
 namespace broker {
 
+namespace transport {
+class Downloader;
+struct Downloads;
+}  // namespace transport
+
 struct FollowKey {
   base::Uuid topic_id;
   std::int32_t partition = 0;
@@ -70,6 +75,11 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     RecentLosses* losses = nullptr;           // outlives the loop; is told of the leader's
     std::function<std::int16_t()> level;      // of the cluster; any thread
     std::optional<Source> source;
+    // If it is set, the leader may leave the records in the bucket.
+    std::shared_ptr<transport::Downloads> downloads;
+    // Consumers read here, so the leader answers as soon as its high watermark has moved
+    // (KIP-1166).
+    bool wants_high_watermark = false;
   };
   FetchLoop(io::Executor& executor, io::Net& net, base::Diag& diag, base::Random random,
             Options options);
@@ -106,6 +116,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     CopyTerms terms;
     std::int64_t epoch_end = -1;
     std::int32_t ended_epoch = -1;
+    std::int64_t high_watermark = INT64_MAX;
     friend bool operator==(const Sent&, const Sent&) = default;
   };
   struct Item {
@@ -118,11 +129,17 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     bool flushing = false;   // the next Fetch waits for its flush
     std::uint32_t failures = 0;
     base::Instant rest_until{};
+    std::int64_t heard_high_watermark = -1;
     std::optional<Sent> sent;                    // none: not in the session
     std::optional<base::Offset> awaited_commit;  // A mirror is not fetched before this commit.
   };
   using Items = std::map<FollowKey, Item>;
   using Data = wire::FetchResponse::PartitionData;
+  // The records of this answer are in the bucket.
+  struct Referenced {
+    std::uint64_t tag = 0;
+    Data data;
+  };
 
   void step();
   void go_on_soon();
@@ -138,6 +155,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   void on_answer(wire::FetchResponse* response, const io::IoError& error);
   void on_top_error(wire::ErrorCode error);
   void take(Items::iterator at, const Data& data);
+  void download(std::vector<Referenced> referenced);
   void take_good(Items::iterator at, const LeaderAnswer& answer);
   void wait_for_flush(Items::iterator at, bool before_fetch);
   void note_uncommitted(const Item& item, const Followed& appended);
@@ -161,6 +179,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   base::Random random_;
   const Options options_;
   std::unique_ptr<PeerConnection> connection_;
+  std::unique_ptr<transport::Downloader> downloader_;
   bool has_address_ = false;
   bool stopped_ = false;
   Phase phase_ = Phase::kIdle;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/replication/bucket/downloader.h"
 #include "broker/replication/fetch_loop.h"
 #include "common/base/mutant.h"
 
@@ -17,6 +18,7 @@ wire::FetchRequest FetchLoop::build() {
       std::chrono::duration_cast<std::chrono::milliseconds>(options_.wait_max).count());
   request.min_bytes = options_.bytes_min;
   request.max_bytes = options_.response_bytes_max;
+  if (downloader_) request.moldau_range_bytes = downloader_->wanted_bytes();
   request.session_id = session_id_;
   asked_in_full_ = session_id_ == 0;
   if (asked_in_full_) {
@@ -113,7 +115,8 @@ std::optional<FetchLoop::Sent> FetchLoop::position(Items::iterator at) {
       .has_gap = state.has_gap,
       .terms = state.terms,
       .epoch_end = state.epoch_end.end.value(),
-      .ended_epoch = state.epoch_end.leader_epoch.value()};
+      .ended_epoch = state.epoch_end.leader_epoch.value(),
+      .high_watermark = options_.wants_high_watermark ? item.heard_high_watermark : INT64_MAX};
 }
 
 void FetchLoop::add_changed(wire::FetchRequest& request) {
@@ -149,6 +152,7 @@ void FetchLoop::add_changed(wire::FetchRequest& request) {
     out.log_start_offset = now->log_start;
     out.partition_max_bytes = now->wants_one_batch ? 1 : options_.partition_bytes_max;
     if (options_.source) continue;
+    out.high_watermark = now->high_watermark;
     out.moldau_generation = now->terms.generation;
     out.moldau_stamp = now->terms.stamp;
     out.moldau_has_gap = now->has_gap;

@@ -20,6 +20,7 @@ struct PeerVersion {
 inline constexpr PeerVersion kPeerVersions[] = {
     {.key = 0, .version = 13, .level = 8},      // Produce, for dead letters
     {.key = 1, .version = 17, .level = 1},      // Fetch
+    {.key = 1, .version = 18, .level = 11},     // Fetch
     {.key = 2, .version = 10, .level = 1},      // ListOffsets: every release serves it
     {.key = 16, .version = 4, .level = 1},      // ListGroups: every release serves it
     {.key = 18, .version = 0, .level = 1},      // ApiVersions
