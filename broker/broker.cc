@@ -205,6 +205,7 @@ void Broker::begin() {
   if (seams_.object_store != nullptr) {
     tiering_ = std::make_unique<Tiering>(node_, *seams_.object_store, seams_.random.split("tier"));
     node_.tiering = tiering_.get();
+    replicator_->use_bucket(tiering_->downloads());
   }
   recall_ = std::make_unique<Recall>(node_.broker_id, home(),
                                      [this](bool again) { recall_clients(again); });
@@ -298,7 +299,8 @@ Replicator::Options Broker::replicator_options() {
                     .frame_bytes_max = config_.socket_request_max_bytes,
                     .throttle = &throttles_.follower,
                     .losses = &losses_,
-                    .level = [this] { return node_.image()->level(); }},
+                    .level = [this] { return node_.image()->level(); },
+                    .wants_high_watermark = config_.rack_aware_reads},
           .follower_of = [this](std::shared_ptr<Partition> partition) {
             return make_repairing_follower(node_, repairer_, std::move(partition));
           }};

@@ -9,6 +9,7 @@
 #include "broker/link/links.h"
 #include "broker/membership/loss_reports.h"
 #include "broker/membership/metadata_follower.h"
+#include "broker/replication/bucket/uploader.h"
 #include "broker/replication/gap_repairer.h"
 #include "broker/replication/replica_repairer.h"
 #include "broker/share/share_partitions.h"
@@ -46,7 +47,11 @@ void Broker::stop(std::move_only_function<void()> done) {
   if (hosting_ == nullptr || started_ != nullptr || !config_.controlled_shutdown_enable) {
     return close(std::move(done));
   }
-  registrar_->shut_down([this, done = std::move(done)]() mutable { close(std::move(done)); });
+  auto hand_over = [this, done = std::move(done)]() mutable {
+    registrar_->shut_down([this, last = std::move(done)]() mutable { close(std::move(last)); });
+  };
+  if (tiering_ == nullptr) return hand_over();
+  tiering_->uploader().shut_down(std::move(hand_over));
 }
 
 void Broker::close(std::move_only_function<void()> done) {

@@ -4,7 +4,9 @@
 
 #include "broker/hosting/partition_table.h"
 #include "broker/node/reactor_roles.h"
+#include "common/config/tier_config.h"
 #include "common/meta/peer_listener.h"
+#include "common/meta/transport.h"
 
 namespace broker {
 
@@ -19,8 +21,9 @@ Replicator::Loop& Replicator::loop(const LoopId& id, std::size_t fetcher_count) 
   Reactor& reactor = node_.reactor_for(static_cast<std::uint32_t>(loops_.size()));
   FetchLoop::Options options = options_.fetch;
   options.leader = id.first;
+  if (id.second == kBucketFetcher) options.downloads = downloads_;
   // Together they take as much memory as one fetcher, and exceed a throttle by as little.
-  if (options_.fetchers == 0)
+  if (options_.fetchers == 0 && id.second != kBucketFetcher)
     options.response_bytes_max =
         std::max(options.response_bytes_max / static_cast<int>(fetcher_count), 1);
   out.executor = &reactor.executor;
@@ -53,12 +56,10 @@ void Replicator::on_change(const meta::Image& after, const meta::Delta& delta) {
 
 void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id, std::size_t fetcher_count,
                          std::map<LoopId, Orders>& orders) {
+  if (is_switching(topic, id, orders)) return;
   if (topic.after == nullptr) {
-    for (auto at = where_.lower_bound({id, 0}); at != where_.end() && at->first.topic_id == id;) {
-      const FollowKey key = at->first;
-      ++at;
-      leave(key, orders);
-    }
+    leave_topic(id, orders);
+    bucket_topics_.erase(id);
     return choice_.forget(id, 0, INT32_MAX);
   }
   const auto table = node_.partitions->snapshot();
@@ -73,7 +74,9 @@ void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id, std::size
       leave(key, orders);
       continue;
     }
-    const LoopId to{now.leader, choice_.of(id, index, now.leader, fetcher_count)};
+    const LoopId to{now.leader, bucket_topics_.contains(id)
+                                    ? kBucketFetcher
+                                    : choice_.of(id, index, now.leader, fetcher_count)};
     const auto from = where_.find(key);
     if (from != where_.end() && from->second != to) leave(key, orders);
     const bool is_new = !where_.contains(key);
@@ -86,6 +89,61 @@ void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id, std::size
     }
     where_[key] = to;
     orders[to].assign.push_back({key, options_.follower_of(partition)});
+  }
+}
+
+bool Replicator::uses_bucket(const meta::Topic& topic) const {
+  if (!meta::replicates_through_bucket(topic, node_.config.tier->replication_transport))
+    return false;
+  if (downloads_ == nullptr) {
+    node_.diag.warn("replication",
+                    "a topic has moldau.replication.transport=bucket, but replicates directly, "
+                    "because this broker has no moldau.s3.bucket",
+                    {{"topic", topic.name}});
+  }
+  return downloads_ != nullptr;
+}
+
+bool Replicator::is_switching(const meta::TopicDelta& topic, base::Uuid id,
+                              std::map<LoopId, Orders>& orders) {
+  if (const auto known = switching_.find(id); known != switching_.end()) {
+    known->second = topic.after;
+    return true;
+  }
+  if (topic.after == nullptr || (topic.before != nullptr && !topic.configs_changed)) return false;
+  const bool wants_bucket = uses_bucket(*topic.after);
+  if (wants_bucket == bucket_topics_.contains(id)) return false;
+  if (bucket_topics_.erase(id) == 0) bucket_topics_.insert(id);
+  leave_topic(id, orders);
+  switching_.emplace(id, topic.after);
+  scope_.spawn(end_switch(id));
+  return true;
+}
+
+// Two loops must never append to one replica, so the topic gets its new loops only when every
+// reactor has carried out the orders to remove it.
+io::Task<void> Replicator::end_switch(base::Uuid id) {
+  io::Executor& home = node_.reactors[0]->executor;
+  co_await io::pause_for(home, {});
+  for (const auto& reactor : node_.reactors) {
+    co_await io::wait_for<void>([&](io::Executor::Work done) {
+      reactor->executor.post(
+          [&home, done = std::move(done)]() mutable { home.post(std::move(done)); });
+    });
+  }
+  meta::Delta delta;
+  meta::TopicDelta& topic = delta.topics[id];
+  topic.after = std::move(switching_.extract(id).mapped());
+  for (std::size_t i = 0; topic.after != nullptr && i < topic.after->partitions.size(); ++i)
+    topic.partitions.insert(static_cast<std::int32_t>(i));
+  on_change(*node_.image(), delta);
+}
+
+void Replicator::leave_topic(base::Uuid id, std::map<LoopId, Orders>& orders) {
+  for (auto at = where_.lower_bound({id, 0}); at != where_.end() && at->first.topic_id == id;) {
+    const FollowKey key = at->first;
+    ++at;
+    leave(key, orders);
   }
 }
 
@@ -114,11 +172,13 @@ void Replicator::tell_leader(const LoopId& id, Loop& loop, const meta::Image& im
 }
 
 void Replicator::abandon() {
+  scope_.cancel();
   for (auto& [id, each] : loops_) each.loop->stop();
 }
 
 void Replicator::stop(std::move_only_function<void()> done) {
   stopped_ = true;
+  scope_.cancel();
   if (loops_.empty()) return done();
   io::Executor& home = node_.reactors[0]->executor;
   auto left = std::make_shared<std::size_t>(loops_.size());

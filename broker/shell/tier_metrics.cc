@@ -3,13 +3,38 @@
 #include <memory>
 #include <vector>
 
+#include "broker/replication/bucket/downloader.h"
+#include "broker/replication/bucket/uploader.h"
 #include "broker/tier/backup/ownership.h"
 
 namespace broker::shell {
+namespace {
+
+void add_transport_metrics(host::Metrics& metrics, Tiering& tiering) {
+  for (std::size_t i = 0; i < transport::kRouteLabels.size(); ++i) {
+    metrics.counter("moldau_bucket_replication_bytes_total",
+                    "Bytes for followers of topics that replicate through the bucket, by the route "
+                    "that they took. On every route but bucket, they were sent directly. Those of "
+                    "a failed download count twice.",
+                    {{"route", transport::kRouteLabels[i]}},
+                    [&tiering, route = static_cast<transport::Route>(i)] {
+                      return static_cast<double>(tiering.uploader().sent_bytes(route));
+                    });
+  }
+  metrics.counter("moldau_bucket_replication_uploads_total",
+                  "Uploads of records for followers, including probes.", {},
+                  [&tiering] { return static_cast<double>(tiering.uploader().upload_count()); });
+  metrics.counter("moldau_bucket_replication_downloads_total",
+                  "Downloads of records that leaders have uploaded, including probes.", {},
+                  [&tiering] { return static_cast<double>(tiering.downloads()->count.load()); });
+}
+
+}  // namespace
 
 using tier::CopyStatus;
 
 void add_tier_metrics(host::Metrics& metrics, Tiering& tiering) {
+  add_transport_metrics(metrics, tiering);
   for (const auto& row : tier::kCopyMetrics) {
     metrics.counter(row.name, row.help, {}, [&counter = tiering.copy_stats().*row.field] {
       return static_cast<double>(counter.load());

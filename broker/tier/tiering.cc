@@ -1,14 +1,20 @@
 #include "broker/tier/tiering.h"
 
 #include "broker/hosting/hosting.h"
+#include "broker/hosting/partition_table.h"
 #include "broker/log/directories/log_directories.h"
 #include "broker/membership/loss_reports.h"
+#include "broker/replication/bucket/downloader.h"
+#include "broker/replication/bucket/limits.h"
+#include "broker/replication/bucket/object_sweep.h"
+#include "broker/replication/bucket/uploader.h"
 #include "broker/tier/backup/backups.h"
 #include "broker/tier/cleanup/cleanup.h"
 #include "broker/tier/copy/copier.h"
 #include "broker/tier/core/manifest.h"
 #include "broker/tier/read/remote_reader.h"
 #include "broker/tier/undo/topic_restorer.h"
+#include "common/config/memory_defaults.h"
 #include "common/io/object_store.h"
 
 namespace broker {
@@ -18,6 +24,7 @@ Tiering::Tiering(Node& node, io::ObjectStore& store, base::Random random)
   make_copier(backups_->store(), random.split("copier"));
   make_reader(backups_->store());
   make_cleanup(backups_->store());
+  make_transport(backups_->store(), random.split("transport"));
   topic_restorer_ = std::make_unique<tier::TopicRestorer>(node, backups_->store(), ownership(),
                                                           random.split("topic restorer"));
 }
@@ -33,6 +40,8 @@ void Tiering::on_change(const meta::Image& image, const meta::Delta& delta) {
 }
 
 void Tiering::stop() {
+  scope_.cancel();
+  uploader_->stop();
   topic_restorer_.reset();
   copier_.reset();
   backups_->stop();
@@ -66,6 +75,31 @@ void Tiering::make_cleanup(io::ObjectStore& store) {
        node_.broker_id, [this] { return node_.image(); },
        [this] { return ownership().may_write(); },
        [this](const meta::Loss& loss) { return node_.loss_reports->is_acknowledged(loss); }});
+}
+
+void Tiering::make_transport(io::ObjectStore& store, base::Random random) {
+  const config::TierConfig& config = *node_.config.tier;
+  io::Executor& home = node_.reactors[0]->executor;
+  const base::Duration timeout = std::chrono::milliseconds(config.replication_timeout_ms);
+  const auto read = [this](const transport::PartitionKey& key, ReadRequest request) {
+    const auto partition = node_.partitions->snapshot()->find(key.first, key.second);
+    request.follower = {.id = node_.broker_id, .now = node_.clock.now()};
+    return partition ? partition->read(request) : ReadAnswer();
+  };
+  uploader_ = std::make_unique<transport::Uploader>(
+      store, home, node_.clock, node_.diag, random,
+      transport::Uploader::Options{
+          .prefix = config.prefix,
+          .interval = std::chrono::milliseconds(config.replication_interval_ms),
+          .timeout = timeout,
+          .bytes_per_second_min = config.replication_bytes_per_second_min,
+          .read = read});
+  downloads_ = std::make_shared<transport::Downloads>(
+      store, config.prefix, timeout,
+      config::scaled_to_memory(node_.config.given, transport::kDownloadBytesMax));
+  scope_.spawn(transport::sweep_objects({store, home, node_.clock, node_.diag, config.prefix,
+                                         [this] { return ownership().may_write(); },
+                                         [this] { return uploader_->upload_count(); }}));
 }
 
 void Tiering::make_reader(io::ObjectStore& store) {

@@ -8,6 +8,7 @@
 #include "broker/node/node.h"
 #include "broker/tier/copy/manifest_table.h"
 #include "common/base/random.h"
+#include "common/io/task_scope.h"
 #include "common/meta/delta.h"
 
 namespace io {
@@ -24,6 +25,10 @@ class Ownership;
 class RemoteReader;
 class TopicRestorer;
 }  // namespace tier
+namespace transport {
+struct Downloads;
+class Uploader;
+}  // namespace transport
 
 class Tiering {
  public:
@@ -46,11 +51,14 @@ class Tiering {
   tier::Backups& backups() { return *backups_; }
   const tier::Cleanup& cleanup() const { return *cleanup_; }
   const tier::Ownership& ownership() const;
+  transport::Uploader& uploader() { return *uploader_; }
+  const std::shared_ptr<transport::Downloads>& downloads() const { return downloads_; }
 
  private:
   void make_copier(io::ObjectStore& store, base::Random random);
   void make_cleanup(io::ObjectStore& store);
   void make_reader(io::ObjectStore& store);
+  void make_transport(io::ObjectStore& store, base::Random random);
   void configure_reader(const meta::Image& image, const meta::Delta& delta);
 
   Node& node_;
@@ -61,6 +69,9 @@ class Tiering {
   std::unique_ptr<tier::RemoteReader> reader_;
   std::unique_ptr<tier::Cleanup> cleanup_;
   std::unique_ptr<tier::TopicRestorer> topic_restorer_;  // is null after stop()
+  std::unique_ptr<transport::Uploader> uploader_;
+  std::shared_ptr<transport::Downloads> downloads_;
+  io::TaskScope scope_;
 };
 
 }  // namespace broker

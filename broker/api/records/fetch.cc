@@ -83,6 +83,8 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
       quota_(follower_ || context.node.restoring ? Quota()
                                                  : context.caller.quota(auth::QuotaKind::kFetch)) {
   if (follower_ && !is_impostor_) context.use.replica = true;
+  if (follower_ && !is_impostor_ && request.moldau_range_bytes >= 0)
+    accept_ranges(request.moldau_range_bytes);
   if (quota_) {  // more than a window's worth would never pass
     const auto& window = *node_.config.security;
     const double most = quota_.limit * (window.quota_samples - 1) * window.quota_sample_seconds;
@@ -122,7 +124,7 @@ void FetchOperation::leave_out_quiet_partitions() {
   const auto quiet = quiet_.lock();
   if (quiet == nullptr) return;
   std::erase_if(items_, [&](const Item& item) {
-    return item.answer.is_in_sync && !is_in_response(item) && !is_behind(item) &&
+    return item.answer.is_in_sync && !is_in_response(item) && !is_behind(item) && !item.delivery &&
            item.answer.high_watermark.value() == item.target->fetch_offset &&
            quiet->add(*item.target, item.partition);
   });
@@ -204,11 +206,13 @@ void FetchOperation::read() {
   bytes_ = 0;
   throttled_bytes_ = 0;
   lacks_remote_ = false;
+  if (ranges_) begin_ranges();
   const std::int64_t may_send =
       follower_ ? node_.throttles->leader.left(reactor_.executor.now()) : INT64_MAX;
   for (auto& item : items_) {
     item.answer = ReadAnswer();
     item.rewritten.reset();
+    item.delivery.reset();
     item.awaits_repeats = false;
     if (item.partition == nullptr) {
       item.answer.error = item.error;
@@ -233,6 +237,7 @@ void FetchOperation::read() {
     if (item.answer.error == ErrorCode::kOffsetOutOfRange && !follower_) [[unlikely]]
       outcome = on_out_of_range(item, request);
     if (outcome != tier::TieredReader::Outcome::kAnswered) note_missing_remote();
+    if (ranges_ && item.answer.slice) route(item, request);
     if (!item.answer.slice) continue;
     const auto length = static_cast<std::int64_t>(item.answer.slice->bytes.length);
     bytes_ += length;
@@ -255,7 +260,7 @@ base::Offset FetchOperation::watermark_to_pass(const Item& item) {
 }
 
 bool FetchOperation::enough() const {
-  if (is_overtaken() || bytes_ >= bytes_min_) return true;
+  if (is_overtaken() || bytes_ >= bytes_min_ || (ranges_ && ranges_->bytes > 0)) return true;
   if (items_.empty()) return !has_quiet_partitions();
   return std::ranges::any_of(items_, [&](const Item& item) {
     // The log has more than any remote slice. An error of the bucket is sent only when the wait
@@ -306,7 +311,8 @@ void FetchOperation::park() {
                                           : std::max(base::Offset(item.target->fetch_offset),
                                                      item.answer.log_start);
     // New records are of no use to a remote read, but the end of the leadership concerns it.
-    if (item.answer.remote || item.awaits_repeats) from = base::Offset(INT64_MAX);
+    if (item.answer.remote || item.awaits_repeats || item.awaits_upload())
+      from = base::Offset(INT64_MAX);
     if (follower_
             ? item.partition->await_written(from, watermark_to_pass(item), reactor_.executor,
                                             shared_from_this(), i)
@@ -321,6 +327,7 @@ void FetchOperation::park() {
   if (!timer_.is_set() || wake_at < timer_.deadline()) {
     reactor_.executor.timers().set(timer_, wake_at);
   }
+  if (ranges_ && ranges_->awaits_upload) await_upload();
   if (const auto quiet = quiet_.lock(); quiet && has_quiet_partitions()) {
     return quiet->wait(shared_from_this());
   }
@@ -334,7 +341,7 @@ void FetchOperation::park() {
 
 void FetchOperation::on_partition_event(std::uint64_t tag, ErrorCode) {
   items_[tag].waiting = false;
-  if (answered_ || !parked_) return;
+  if (answered_ || !parked_ || defers_run()) return;
   if (has_quiet_partitions()) return run_soon();
   parked_ = false;
   run();
@@ -349,7 +356,7 @@ void FetchOperation::include(FetchTarget& target, std::shared_ptr<Partition> par
 }
 
 void FetchOperation::run_soon() {
-  if (std::exchange(is_run_posted_, true)) return;
+  if (defers_run() || std::exchange(is_run_posted_, true)) return;
   reactor_.executor.post([self = shared_from_this()] {
     self->is_run_posted_ = false;
     if (!self->answered_ && std::exchange(self->parked_, false)) self->run();

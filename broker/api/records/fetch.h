@@ -20,10 +20,15 @@
 #include "broker/hosting/partition_table.h"
 #include "broker/link/core/repeated_records.h"
 #include "broker/partition/partition.h"
+#include "broker/replication/bucket/delivery.h"
 #include "broker/tier/read/tiered_reader.h"
 #include "common/base/timer_wheel.h"
 #include "common/wire/msg/fetch_request.h"
 #include "common/wire/msg/fetch_response.h"
+
+namespace broker::transport {
+class Uploader;
+}
 
 namespace broker::api {
 
@@ -62,6 +67,21 @@ class FetchOperation final : public PartitionListener,
     ReadAnswer answer;
     // These records are sent instead of the answer's slice.
     std::unique_ptr<base::Bytes> rewritten;
+    // It is set if there are records for a follower that replicates through the bucket.
+    std::optional<transport::Delivery> delivery;
+
+    bool has_records() const { return answer.slice || (delivery && !delivery->ranges.empty()); }
+    bool awaits_upload() const { return delivery && delivery->awaits_upload(); }
+  };
+  // The state of a fetch that accepts ranges in the bucket.
+  struct Ranges {
+    transport::Uploader& uploader;
+    std::int64_t bytes_max;
+    std::optional<transport::Route> detour;  // If it is set, all records are sent directly.
+    std::uint64_t version = 0;               // of the uploads, at the last read
+    std::optional<std::uint64_t> awaited_version;
+    std::int64_t bytes = 0;
+    bool awaits_upload = false;
   };
 
   void resolve(const PartitionTable::Snapshot& table);
@@ -93,6 +113,14 @@ class FetchOperation final : public PartitionListener,
   bool is_behind(const Item& item) const;
   static base::Offset watermark_to_pass(const Item& item);
   void tell(Item& item, wire::FetchResponse& response, std::vector<io::FileSlice>& slices);
+  void accept_ranges(std::int32_t bytes_max);
+  void begin_ranges();
+  // Takes the slice out of the answer if its bytes go through the bucket.
+  void route(Item& item, const ReadRequest& request);
+  void await_upload();
+  // Returns true if the timer will read again soon enough.
+  bool defers_run();
+  void tell_ranges(Item& item, wire::FetchResponse::PartitionData& out);
 
   Node& node_;
   Reactor& reactor_;
@@ -122,6 +150,7 @@ class FetchOperation final : public PartitionListener,
   std::weak_ptr<QuietPartitions> quiet_;  // Only a follower's incremental fetch has one.
   std::int64_t bytes_ = 0;
   std::int64_t throttled_bytes_ = 0;  // of bytes_, what counts against the leader's throttle
+  std::optional<Ranges> ranges_;
   std::vector<Item> items_;
   base::Timer timer_;
   tier::TieredReader reader_{node_.remote_reader, reactor_.executor, [this] { run_if_parked(); }};

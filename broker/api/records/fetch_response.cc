@@ -45,8 +45,8 @@ bool FetchOperation::warm_up() {
 bool FetchOperation::is_in_response(const Item& item) const {
   if (!plan_.incremental || !item.target->told) return true;
   const ReadAnswer& answer = item.answer;
-  return answer.slice.has_value() || answer.error != ErrorCode::kNone ||
-         answer.diverging.has_value() || answer.read_there.has_value() ||
+  return item.has_records() || answer.error != ErrorCode::kNone || answer.diverging.has_value() ||
+         answer.read_there.has_value() ||
          answer.high_watermark.value() != item.target->told_high_watermark ||
          answer.last_stable.value() != item.target->told_last_stable ||
          answer.log_start.value() != item.target->told_log_start ||
@@ -91,7 +91,7 @@ void FetchOperation::answer() {
   }
   if (plan_.session) {
     for (auto& item : items_) {
-      if (!item.answer.slice) continue;
+      if (!item.has_records()) continue;
       const FetchKey key = item.target->key;
       plan_.session->move_to_back(key);
     }
@@ -134,6 +134,7 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
                                            .first_offset = aborted.first_offset.value()});
     }
   }
+  if (item.delivery) tell_ranges(item, out);
   if (item.rewritten) {
     out.records = wire::Records::of(*item.rewritten);
     item.partition->traffic.note_fetched(item.rewritten->size());
