@@ -4,6 +4,7 @@
 
 #include "broker/coordination/gathering.h"
 #include "broker/coordination/hanging_txns.h"
+#include "broker/coordination/marker_batches.h"
 #include "broker/coordination/shard_table.h"
 #include "broker/coordination/txn_shard.h"
 #include "broker/replication/broker_peers.h"
@@ -40,6 +41,7 @@ std::vector<txn::PartitionResult> verdicts(const txn::PartitionsAnswer& answer, 
 
 TxnCoordinators::TxnCoordinators(Node& node)
     : node_(node),
+      marker_batches_(std::make_unique<MarkerBatches>(node)),
       shards_(std::make_unique<ShardTable<TxnShard>>(
           node,
           CoordinatorTopic::Shape{

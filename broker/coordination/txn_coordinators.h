@@ -25,6 +25,7 @@
 namespace broker {
 
 class HangingTxns;
+class MarkerBatches;
 template <class OneShard>
 class ShardTable;
 class TxnShard;
@@ -69,6 +70,8 @@ class TxnCoordinators {
   using Verified = std::move_only_function<void(std::vector<txn::PartitionResult>)>;
   void verify(Reactor& reactor, txn::AddPartitions request, Verified done);
 
+  MarkerBatches& marker_batches() { return *marker_batches_; }
+
   // Any thread. How the topic of these coordinators is made.
   proto::CreateTopicsRequest creation() const;
 
@@ -90,6 +93,7 @@ class TxnCoordinators {
                      const txn::AddPartitions& request, Verified done);
 
   Node& node_;
+  std::unique_ptr<MarkerBatches> marker_batches_;
   std::unique_ptr<ShardTable<TxnShard>> shards_;
   std::unique_ptr<HangingTxns> hanging_;
 };

@@ -4,12 +4,16 @@
 #include <utility>
 
 #include "broker/coordination/group_coordinators.h"
+#include "broker/coordination/marker_batches.h"
+#include "broker/coordination/txn_coordinators.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/membership/loss_reports.h"
 #include "broker/partition/partition.h"
 #include "broker/replication/broker_peers.h"
 #include "common/base/diag.h"
 #include "common/base/mutant.h"
+#include "common/config/tier_config.h"
+#include "common/meta/transport.h"
 #include "common/record/control.h"
 #include "common/wire/msg/write_txn_markers_request.h"
 #include "common/wire/msg/write_txn_markers_response.h"
@@ -173,7 +177,7 @@ void MarkerSender::send_missing(txn::OrderNumber number) {
   const auto image = node_.image();
   Order& order = orders_.at(number);
   std::vector<txn::TopicPartition> ours;
-  std::map<base::BrokerId, std::vector<txn::TopicPartition>> others;
+  std::map<std::pair<base::BrokerId, bool>, std::vector<txn::TopicPartition>> others;
   for (auto it = order.missing.begin(); it != order.missing.end();) {
     const txn::TopicPartition at = *it;
     if (order.under_way.contains(at)) {
@@ -197,11 +201,15 @@ void MarkerSender::send_missing(txn::OrderNumber number) {
     if (leader == node_.broker_id) {
       ours.push_back(at);
     } else {
-      others[leader].push_back(at);
+      const bool uses_bucket =
+          meta::replicates_through_bucket(*topic, node_.config.tier->replication_transport) &&
+          !MUTANT("transport-delays-other-markers");
+      others[{leader, uses_bucket}].push_back(at);
     }
   }
   const TxnMarker marker = marker_of(order.what);
-  for (auto& [broker, partitions] : others) send_remote(broker, number, std::move(partitions));
+  for (auto& [to, partitions] : others)
+    send_remote(to.first, to.second, number, std::move(partitions));
   for (const auto& at : ours) {
     write_marker(node_, at, marker, reactor_.executor,
                  [self, number, at](txn::PartitionResult result) {
@@ -211,7 +219,7 @@ void MarkerSender::send_missing(txn::OrderNumber number) {
   finish_if_done(number);
 }
 
-void MarkerSender::send_remote(base::BrokerId broker, txn::OrderNumber number,
+void MarkerSender::send_remote(base::BrokerId broker, bool uses_bucket, txn::OrderNumber number,
                                std::vector<txn::TopicPartition> partitions) {
   const Order& order = orders_.at(number);
   wire::WriteTxnMarkersRequest request;
@@ -232,21 +240,24 @@ void MarkerSender::send_remote(base::BrokerId broker, txn::OrderNumber number,
     if (auto position = last_abort_in(order.what.last_aborts, at); !position.empty())
       marker.topics.back().moldau_last_aborts.push_back({at.partition, std::move(position)});
   }
-  node_.peers->call<wire::WriteTxnMarkersResponse>(
-      reactor_, broker, std::move(request),
-      [self = shared_from_this(), number, partitions = std::move(partitions)](
-          wire::WriteTxnMarkersResponse* response, const io::IoError&) {
-        std::map<txn::TopicPartition, txn::PartitionResult> results;
-        for (const auto& at : partitions) results[at].error = ErrorCode::kNetworkException;
-        if (response != nullptr && !response->markers.empty()) {
-          for (const auto& topic : response->markers.front().topics) {
-            for (const auto& each : topic.partitions) {
-              results[{topic.name, each.partition_index}] = {each.error_code, each.moldau_position};
-            }
-          }
+  auto done = [self = shared_from_this(), number, partitions = std::move(partitions)](
+                  wire::WriteTxnMarkersResponse* response, const io::IoError&) {
+    std::map<txn::TopicPartition, txn::PartitionResult> results;
+    for (const auto& at : partitions) results[at].error = ErrorCode::kNetworkException;
+    if (response != nullptr && !response->markers.empty()) {
+      for (const auto& topic : response->markers.front().topics) {
+        for (const auto& each : topic.partitions) {
+          results[{topic.name, each.partition_index}] = {each.error_code, each.moldau_position};
         }
-        for (const auto& at : partitions) self->on_result(number, at, std::move(results[at]));
-      });
+      }
+    }
+    for (const auto& at : partitions) self->on_result(number, at, std::move(results[at]));
+  };
+  if (uses_bucket)
+    return node_.transactions->marker_batches().call(reactor_, broker, std::move(request),
+                                                     std::move(done));
+  node_.peers->call<wire::WriteTxnMarkersResponse>(reactor_, broker, std::move(request),
+                                                   std::move(done));
 }
 
 void MarkerSender::on_result(txn::OrderNumber number, const txn::TopicPartition& at,

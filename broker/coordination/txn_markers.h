@@ -62,7 +62,7 @@ class MarkerSender : public std::enable_shared_from_this<MarkerSender> {
     txn::LastAborts written;
   };
   void send_missing(txn::OrderNumber number);
-  void send_remote(base::BrokerId broker, txn::OrderNumber number,
+  void send_remote(base::BrokerId broker, bool uses_bucket, txn::OrderNumber number,
                    std::vector<txn::TopicPartition> partitions);
   void on_result(txn::OrderNumber number, const txn::TopicPartition& at,
                  txn::PartitionResult result);
