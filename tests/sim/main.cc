@@ -72,6 +72,8 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"lookups", sim::run_lookups},
     {"topic-ages", sim::run_topic_ages},
     {"quiet", sim::run_quiet},
+    {"bucket-replication", sim::run_bucket_replication},
+    {"bucket-bypass", sim::run_bucket_bypass},
     {"access", sim::run_access},
     {"client", sim::run_client},
     {"registry", sim::run_registry},

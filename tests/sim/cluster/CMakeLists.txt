@@ -34,7 +34,7 @@ moldau_library(sim_product
 moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share host_allocator
   FIRST sim_world sim_disk ${moldau_data_path} sim_cluster)
 moldau_library(sim_tier
-  SOURCES tier/batch_ledger.cc tier/bucket_watch.cc tier/one_bucket_fault.cc tier/roaming_reader.cc
+  SOURCES tier/batch_ledger.cc tier/bucket_watch.cc tier/bypass_workload.cc tier/one_bucket_fault.cc tier/roaming_reader.cc
     tier/tiered_cluster.cc tier/tiered_failback.cc tier/tiered_gaps.cc
     tier/tiered_operations.cc tier/tiered_unclean.cc tier/tiered_workload.cc
   DEPS sim_cluster sim_share)

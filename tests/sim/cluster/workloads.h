@@ -90,6 +90,9 @@ void run_topic_ages(World& world);
 // Idle partitions get a record or a deletion, or lose a replica. Their followers learn it at once.
 void run_quiet(World& world);
 
+// This is run_cluster() with racks and a faulty bucket. The topic keeps changing its transport.
+void run_bucket_replication(World& world);
+
 // ACLs and a password change while controllers and brokers die.
 void run_access(World& world);
 

@@ -8,10 +8,11 @@ Deployment::Deployment(World& at)
     : world(at),
       random(at.random("product workload")),
       features(Features::draw(random)),
+      transport_random(at.random("transport")),
       facts(at),
       primary(&add_region()),
       faults(*primary, *primary) {
-  world.trace("operator uses", features.to_string());
+  world.trace("operator uses", features.to_string() + (switches_transport ? " transport" : ""));
 }
 
 Deployment::~Deployment() {
@@ -24,6 +25,10 @@ Region& Deployment::add_region(config::GivenValues settings, SimBucket* bucket) 
   if (features.tiering && bucket == nullptr)
     bucket = &buckets_.emplace_back(world, "bucket-" + name);
   settings.merge(features.broker_settings(random));
+  if (switches_transport) {
+    settings["moldau.replication.bucket.interval.ms"].value = "30";
+    settings["moldau.replication.bucket.min.bytes.per.second"].value = "0";
+  }
   const ClusterOptions shape{.controllers = random.chance(1, 6) ? 3 : 1,
                              .brokers = random.chance(1, 4) ? 4 : 3,
                              .bucket = bucket};
@@ -45,10 +50,19 @@ void Deployment::start_faults() {
   faults.start();
   faults.stop_after(std::chrono::milliseconds(random.between(0, 8000)));
   for (SimBucket& bucket : buckets_) {
-    if (!random.chance(1, 4)) continue;
+    if (!random.chance(1, switches_transport ? 2 : 4)) continue;
     bucket.faults = SimBucket::Faults::unreliable();
     world.after(std::chrono::seconds(5),
                 [&bucket] { bucket.faults = {.error = bucket.faults.error}; });
+  }
+}
+
+void Deployment::switch_transport(Region& region) {
+  if (!switches_transport) return;
+  for (const std::string& topic : features.topics()) {
+    if (region.image().topic(topic) == nullptr) continue;
+    const char* transport = transport_random.chance(3, 4) ? "bucket" : "direct";
+    configure(region, {.name = topic}, {{"moldau.replication.transport", transport}});
   }
 }
 

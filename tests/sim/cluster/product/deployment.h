@@ -85,10 +85,15 @@ class Deployment {
     return result;
   }
   void configure(Region& region, const admin::ConfigResource& resource, const Configs& configs);
+  // Gives most of the region's topics the bucket as their transport, and the others none.
+  void switch_transport(Region& region);
 
   World& world;
   base::Random random;
   const Features features;
+  // It decides whether and when topics replicate through the bucket.
+  base::Random transport_random;
+  const bool switches_transport = features.tiering && transport_random.chance(1, 2);
   Facts facts;
   Ledger ledger{facts};
 

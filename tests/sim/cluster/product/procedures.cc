@@ -248,6 +248,7 @@ void set_up_clients(Deployment& run, Region& region) {
 void set_up_tiering(Deployment& run, Region& region) {
   for (const std::string& topic : run.features.topics())
     run.configure(region, {.name = topic}, run.features.tiering_configs(topic, run.random));
+  run.switch_transport(region);
 }
 
 void run_routine(Deployment& run) {
@@ -261,6 +262,7 @@ void run_routine(Deployment& run) {
   run.run_for_up_to(2000);
   if (run.world.failed()) return;
   if (run.random.chance(2, 3)) run.start_faults();
+  run.switch_transport(*run.primary);
   any_of(run, choices)(run);
 }
 

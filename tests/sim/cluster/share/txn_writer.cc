@@ -21,12 +21,14 @@ namespace sim {
 
 using wire::ErrorCode;
 
-TxnWriter::TxnWriter(Cluster& cluster, const std::string& topic, std::int32_t partition)
-    : Keeper(cluster.facts, "transactions", cluster.broker_hosts(), 1),
+TxnWriter::TxnWriter(Cluster& cluster, const std::string& topic, std::int32_t partition,
+                     const std::string& name_suffix)
+    : Keeper(cluster.facts, "transactions" + name_suffix, cluster.broker_hosts(), 1),
       topic_(topic),
       partition_(partition),
       history_(cluster.facts.history(topic, partition)),
-      leader_(cluster.facts, "transactional writer", cluster.broker_hosts(), topic, partition) {
+      leader_(cluster.facts, "transactional writer" + name_suffix, cluster.broker_hosts(), topic,
+              partition) {
   leader_.find_leader();
   start();
 }

@@ -17,7 +17,8 @@ namespace sim {
 class TxnWriter : public Keeper {
  public:
   // It starts at once.
-  TxnWriter(Cluster& cluster, const std::string& topic, std::int32_t partition);
+  TxnWriter(Cluster& cluster, const std::string& topic, std::int32_t partition,
+            const std::string& name_suffix = "");
 
   // It stops between two transactions, once it has both committed and aborted one.
   void finish() { is_finishing_ = true; }

@@ -35,4 +35,8 @@ void run_tiered_unclean(World& world);
 // The brokers return to snapshots from within a transaction, and the producer goes on.
 void run_tiered_snapshots(World& world);
 
+// A topic replicates through a bucket that is down, slow, out of one broker's reach, or damages or
+// loses its objects.
+void run_bucket_bypass(World& world);
+
 }  // namespace sim

@@ -3,6 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "common/wire/msg/incremental_alter_configs_request.h"
+#include "common/wire/msg/incremental_alter_configs_response.h"
 #include "tests/sim/cluster/clients/fresh_readers.h"
 #include "tests/sim/cluster/clients/insistent_admin.h"
 #include "tests/sim/cluster/clients/tail_reader.h"
@@ -10,6 +12,7 @@
 #include "tests/sim/cluster/cluster.h"
 #include "tests/sim/cluster/mischief.h"
 #include "tests/sim/cluster/workloads.h"
+#include "tests/sim/sim_object_store.h"
 
 namespace sim {
 namespace {
@@ -22,12 +25,18 @@ constexpr std::uint64_t kPaces = 8;  // each is half as fast as the one before
 
 class ClusterRun {
  public:
-  explicit ClusterRun(World& world)
+  explicit ClusterRun(World& world, SimBucket* bucket = nullptr)
       : world_(world),
+        bucket_(bucket),
         random_(world.random("workload")),
-        cluster_(world, {.brokers = random_.chance(1, 2)   ? 3
-                                    : random_.chance(1, 2) ? 4
-                                                           : 5}),
+        cluster_(world,
+                 {.brokers = random_.chance(1, 2)   ? 3
+                             : random_.chance(1, 2) ? 4
+                                                    : 5,
+                  .reactors = bucket != nullptr ? 2U : 1U,
+                  .racks = bucket != nullptr ? std::vector<std::string>{"a", "b", "c", "a", "b"}
+                                             : std::vector<std::string>(),
+                  .bucket = bucket}),
         mischief_(cluster_, kTopic, kPartitions),
         admin_(cluster_,
                [this] { return cluster_.brokers[random_.below(cluster_.brokers.size())]->host(); }),
@@ -47,6 +56,7 @@ class ClusterRun {
   }
 
   void run() {
+    if (bucket_ != nullptr) prepare_bucket();
     cluster_.start();
     const bool made = admin_.create(
         {.name = kTopic, .partitions = kPartitions, .configs = {{"segment.ms", "700"}}});
@@ -54,7 +64,7 @@ class ClusterRun {
     for (auto& each : writers_) each->start();
     for (auto& each : readers_) each->start();
     mischief_.start(span_);
-    world_.run_for(span_);
+    bucket_ != nullptr ? switch_transports() : world_.run_for(span_);
     heal_and_check();
     if (world_.failed() && world_.verbose()) cluster_.describe(kTopic);
   }
@@ -69,6 +79,35 @@ class ClusterRun {
   template <class Machine>
   const Machine* any(const std::vector<std::unique_ptr<Machine>>& machines) {
     return machines[random_.below(machines.size())].get();
+  }
+
+  void prepare_bucket() {
+    for (const auto& each : cluster_.brokers) {
+      each->given["moldau.replication.transport"].value = "bucket";
+      each->given["moldau.replication.bucket.interval.ms"].value = "50";
+      each->given["moldau.replication.bucket.min.bytes.per.second"].value = "0";
+      each->given["replica.selector.class"].value =
+          "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+    }
+  }
+
+  // The faults may keep a change from taking effect.
+  void switch_transports() {
+    for (const auto end = world_.now() + span_; world_.now() < end && !world_.failed();) {
+      bucket_->faults =
+          random_.chance(1, 3) ? SimBucket::Faults::unreliable() : SimBucket::Faults();
+      bucket_->faults.damaged_percent = random_.chance(1, 4) ? 10 : 0;
+      world_.run_for(std::chrono::milliseconds(random_.below(6000)));
+      wire::IncrementalAlterConfigsRequest request;
+      request.resources.push_back(
+          {.resource_type = 2,
+           .resource_name = kTopic,
+           .configs = {{.name = "moldau.replication.transport",
+                        .value = random_.chance(2, 3) ? "bucket" : "direct"}}});
+      admin_.insist<wire::IncrementalAlterConfigsResponse>(request, 1,
+                                                           [](const auto&) { return true; });
+    }
+    bucket_->faults = {};
   }
 
   // ---- the end
@@ -147,6 +186,7 @@ class ClusterRun {
   }
 
   World& world_;
+  SimBucket* const bucket_;
   base::Random random_;
   Cluster cluster_;
   Mischief mischief_;
@@ -162,6 +202,11 @@ class ClusterRun {
 void run_cluster(World& world) {
   auto run = std::make_unique<ClusterRun>(world);
   run->run();
+}
+
+void run_bucket_replication(World& world) {
+  SimBucket bucket(world);
+  std::make_unique<ClusterRun>(world, &bucket)->run();
 }
 
 void run_interleaved(World& world) {
