@@ -37,7 +37,8 @@ CLUSTER = [
                "Brokers whose replicas are moving, or have moved, to other brokers."),
         number("Reassigning", "short", needs_quorum(unhealthy("reassigning")), "Partitions that are moving between brokers."),
         number("Leader not preferred", "short", needs_quorum(unhealthy("leader_not_preferred")),
-               "Partitions whose leader is not their first replica. Leadership returns once that replica is in sync."),
+               "Partitions whose leader is not their first replica, or the first in the rack that their topic prefers. "
+               "Leadership returns once that replica is in sync."),
         number("Client connections", "short", "sum(moldau_client_connections{$S})"),
         number("Data on disk", "bytes", "sum(moldau_log_size_bytes{$S})",
                "The size of all replicas on the brokers that can be scraped."),

@@ -80,8 +80,8 @@ TEST(Defs, TopicConfigsAreKafkas) {
       EXPECT_EQ(def->default_value, known.default_value) << known.name;
     }
   }
-  // Three configs are Moldau's own, and five are Confluent's.
-  EXPECT_EQ(defs(Resource::kTopic).size(), std::size(kKafkaTopicConfigs) + 3 + 5);
+  // Four configs are Moldau's own, and five are Confluent's.
+  EXPECT_EQ(defs(Resource::kTopic).size(), std::size(kKafkaTopicConfigs) + 4 + 5);
   EXPECT_NE(find(Resource::kTopic, "moldau.durability"), nullptr);
 }
 

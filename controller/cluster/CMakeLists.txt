@@ -12,6 +12,7 @@ moldau_library(cluster
     links/mirror_states.cc links/accepted_configs.cc tier/decide_alter_bucket.cc tier/decide_topic_restore.cc
     partitions/large_change.cc links/groups_ahead.cc
     capacity.cc health/decide_losses.cc health/link_health.cc health/metadata_usage.cc
+    health/rack_notices.cc topics/preferred_rack.cc
   DEPS base config wire meta place proto)
 moldau_test(cluster_test
   SOURCES brokers/decide_directories_test.cc brokers/decide_fence_test.cc brokers/decide_replicas_test.cc
@@ -23,7 +24,7 @@ moldau_test(cluster_test
     tier/decide_alter_bucket_test.cc topics/decide_configs_test.cc topics/decide_topics_test.cc
     topics/tiering_rules_test.cc topics/topic_clock_test.cc tier/decide_topic_restore_test.cc
     partitions/large_change_test.cc links/groups_ahead_test.cc links/mirror_states_test.cc
-    capacity_test.cc health/decide_losses_test.cc health/link_health_test.cc
+    capacity_test.cc health/decide_losses_test.cc health/link_health_test.cc topics/preferred_rack_test.cc
   DEPS cluster)
 find_package(rapidcheck REQUIRED)
 target_link_libraries(cluster_test PRIVATE rapidcheck)

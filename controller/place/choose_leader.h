@@ -1,4 +1,4 @@
-// Who leads a partition: the first of its replicas, in the order of the assignment, that may. Pure.
+// Who leads a partition: the first of its replicas, in the order of preference, that may. Pure.
 // The rules are Kafka's (KIP-460, KIP-966); docs/internals/replication.md explains them.
 #pragma once
 

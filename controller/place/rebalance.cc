@@ -37,10 +37,12 @@ std::set<std::string> racks_of(const std::vector<Seat>& seats, const Row& row,
 
 class Planner {
  public:
-  Planner(std::vector<Seat> seats, std::vector<Row> rows, const Sizes& sizes, std::size_t moves_max)
+  Planner(std::vector<Seat> seats, std::vector<Row> rows, const Sizes& sizes, std::size_t moves_max,
+          const Racks& racks)
       : seats_(std::move(seats)),
         rows_(std::move(rows)),
         sizes_(sizes),
+        racks_(racks),
         moved_(rows_.size(), false),
         moves_max_(moves_max) {}
 
@@ -59,6 +61,24 @@ class Planner {
   bool full() const { return moves_.size() >= moves_max_; }
   Seat& seat(base::BrokerId id) { return *std::ranges::find(seats_, id, &Seat::id); }
 
+  std::string_view preferred_rack(std::size_t partition) const {
+    return partition < racks_.size() ? racks_[partition] : std::string_view();
+  }
+  bool is_in_preferred_rack(std::size_t partition, base::BrokerId id) const {
+    const std::string_view rack = preferred_rack(partition);
+    return !rack.empty() && find(seats_, id)->rack == rack;
+  }
+  base::BrokerId leader_of(std::size_t partition, const Row& row) const {
+    const auto found = std::ranges::find_if(
+        row, [&](base::BrokerId id) { return is_in_preferred_rack(partition, id); });
+    return found == row.end() ? row.front() : *found;
+  }
+  // The racks of the row, of which the preferred one counts twice. No move lowers it.
+  std::size_t rack_score(std::size_t partition, const Row& row) const {
+    return racks_of(seats_, row).size() +
+           is_in_preferred_rack(partition, leader_of(partition, row));
+  }
+
   void move(std::size_t partition, Row to) {
     for (base::BrokerId id : rows_[partition]) {
       --seat(id).replicas;
@@ -68,8 +88,8 @@ class Planner {
       ++seat(id).replicas;
       seat(id).bytes += size(partition);
     }
-    --seat(rows_[partition].front()).preferred;
-    ++seat(to.front()).preferred;
+    --seat(leader_of(partition, rows_[partition])).preferred;
+    ++seat(leader_of(partition, to)).preferred;
     rows_[partition] = to;
     moved_[partition] = true;
     moves_.push_back({partition, std::move(to)});
@@ -85,12 +105,13 @@ class Planner {
     for (std::size_t p = 0; p < rows_.size() && !full(); ++p) {
       if (!movable(p)) continue;
       std::set<std::string> seen;
-      for (std::size_t i = 0; i < rows_[p].size(); ++i) {
-        if (seen.insert(seat(rows_[p][i]).rack).second) continue;
-        const auto next = heir(seats_, rows_[p], rows_[p][i]);
-        if (!next || racks_of(seats_, rows_[p]).contains(seat(*next).rack)) continue;
-        Row to = rows_[p];
-        to[i] = *next;
+      for (const base::BrokerId id : rows_[p]) {
+        const bool may_give_way = id == rows_[p].back() && !preferred_rack(p).empty();
+        if (seen.insert(seat(id).rack).second && !may_give_way) continue;
+        const auto next = heir(seats_, rows_[p], id, preferred_rack(p));
+        if (!next) continue;
+        Row to = replaced(p, id, *next);
+        if (rack_score(p, to) <= rack_score(p, rows_[p])) continue;
         move(p, std::move(to));
         break;  // one replica at a time
       }
@@ -119,10 +140,7 @@ class Planner {
       if (!movable(p) || !contains(rows_[p], from) || contains(rows_[p], to)) continue;
       Row row = rows_[p];
       std::ranges::replace(row, from, to);
-      if (racks_of(seats_, row).size() < racks_of(seats_, rows_[p]).size() &&
-          !MUTANT("balance-mixes-racks")) {
-        continue;
-      }
+      if (rack_score(p, row) < rack_score(p, rows_[p]) && !MUTANT("balance-mixes-racks")) continue;
       move(p, std::move(row));
       return true;
     }
@@ -133,14 +151,13 @@ class Planner {
     for (std::size_t p = 0; p < rows_.size(); ++p) {
       if (!movable(p)) continue;
       const Row& row = rows_[p];
-      auto least = std::ranges::min_element(row, [&](base::BrokerId a, base::BrokerId b) {
-        return std::pair(!seat(a).open, seat(a).preferred) <
-               std::pair(!seat(b).open, seat(b).preferred);
+      const base::BrokerId leader = leader_of(p, row);
+      const base::BrokerId least = std::ranges::min(row, {}, [&](base::BrokerId id) {
+        return std::tuple(!is_in_preferred_rack(p, id), !seat(id).open, seat(id).preferred);
       });
-      if (!seat(*least).open) continue;
-      if (seat(row.front()).preferred - seat(*least).preferred < 2) continue;
+      if (!seat(least).open || seat(leader).preferred - seat(least).preferred < 2) continue;
       Row to = row;
-      std::swap(to.front(), to[static_cast<std::size_t>(least - row.begin())]);
+      std::iter_swap(std::ranges::find(to, leader), std::ranges::find(to, least));
       move(p, std::move(to));
       return true;
     }
@@ -156,7 +173,7 @@ class Planner {
   void even_bytes() {
     for (std::size_t p = 0; p < rows_.size(); ++p) {
       if (!movable(p)) continue;
-      for (base::BrokerId id : rows_[p]) held_[id][rows_[p].front() == id].push_back(p);
+      for (base::BrokerId id : rows_[p]) held_[id][leader_of(p, rows_[p]) == id].push_back(p);
     }
     for (auto& [id, both] : held_) {
       for (auto& each : both) {
@@ -231,9 +248,8 @@ class Planner {
   }
   bool may_swap(std::size_t p, base::BrokerId from, std::size_t q, base::BrokerId to) const {
     if (!movable(q) || contains(rows_[q], from)) return false;
-    const auto racks = [&](const Row& row) { return racks_of(seats_, row).size(); };
-    return racks(replaced(p, from, to)) >= racks(rows_[p]) &&
-           racks(replaced(q, to, from)) >= racks(rows_[q]);
+    return rack_score(p, replaced(p, from, to)) >= rack_score(p, rows_[p]) &&
+           rack_score(q, replaced(q, to, from)) >= rack_score(q, rows_[q]);
   }
   Row replaced(std::size_t partition, base::BrokerId before, base::BrokerId after) const {
     Row row = rows_[partition];
@@ -244,6 +260,7 @@ class Planner {
   std::vector<Seat> seats_;
   std::vector<Row> rows_;
   const Sizes& sizes_;
+  const Racks& racks_;
   // Partitions that may move, of a broker; of them those that it does not lead and those that it
   // does; by size.
   std::map<base::BrokerId, std::array<std::vector<std::size_t>, 2>> held_;
@@ -255,11 +272,13 @@ class Planner {
 }  // namespace
 
 std::optional<base::BrokerId> heir(const std::vector<Seat>& seats, const Row& replicas,
-                                   base::BrokerId leaving) {
+                                   base::BrokerId leaving, std::string_view preferred_rack) {
   const std::set<std::string> taken = racks_of(seats, replicas, leaving);
   const Seat* best = nullptr;
   const auto rank = [&](const Seat& seat) {
-    return std::tuple(taken.contains(seat.rack), seat.replicas, seat.id);
+    const bool is_taken = taken.contains(seat.rack);
+    const bool is_wanted = !is_taken && !preferred_rack.empty() && seat.rack == preferred_rack;
+    return std::tuple(is_taken, !is_wanted, seat.replicas, seat.id);
   };
   for (const Seat& seat : seats) {
     if (!seat.open || contains(replicas, seat.id)) continue;
@@ -269,8 +288,8 @@ std::optional<base::BrokerId> heir(const std::vector<Seat>& seats, const Row& re
 }
 
 std::vector<Move> rebalance(std::vector<Seat> seats, std::vector<Row> rows, const Sizes& sizes,
-                            std::size_t moves_max) {
-  return Planner(std::move(seats), std::move(rows), sizes, moves_max).plan();
+                            std::size_t moves_max, const Racks& racks) {
+  return Planner(std::move(seats), std::move(rows), sizes, moves_max, racks).plan();
 }
 
 }  // namespace controller::place

@@ -23,12 +23,32 @@ std::vector<Candidate> interleave(std::vector<Candidate> candidates) {
   return ring;
 }
 
+// Each partition without a replica in the rack moves its last one to the emptiest broker there.
+void include_rack(std::string_view rack, const std::vector<Candidate>& ring, std::uint64_t start,
+                  std::vector<std::vector<base::BrokerId>>& plan) {
+  std::vector<base::BrokerId> brokers;
+  for (std::size_t i = 0; i < ring.size(); ++i) {
+    const Candidate& each = ring[(start + i) % ring.size()];
+    if (each.rack == rack) brokers.push_back(each.id);
+  }
+  if (brokers.empty()) return;
+  std::map<base::BrokerId, std::size_t> held;
+  for (const auto& replicas : plan) {
+    for (const base::BrokerId id : replicas) ++held[id];
+  }
+  for (auto& replicas : plan) {
+    if (std::ranges::find_first_of(replicas, brokers) != replicas.end()) continue;
+    replicas.back() = std::ranges::min(brokers, {}, [&](base::BrokerId id) { return held[id]; });
+    ++held[replicas.back()];
+  }
+}
+
 }  // namespace
 
 std::vector<std::vector<base::BrokerId>> spread(std::vector<Candidate> candidates,
                                                 std::size_t partitions,
-                                                std::size_t replication_factor,
-                                                std::uint64_t start) {
+                                                std::size_t replication_factor, std::uint64_t start,
+                                                std::string_view preferred_rack) {
   CHECK(replication_factor >= 1);
   CHECK(replication_factor <= candidates.size());
   const std::vector<Candidate> ring = interleave(std::move(candidates));
@@ -54,6 +74,7 @@ std::vector<std::vector<base::BrokerId>> spread(std::vector<Candidate> candidate
     }
     plan.push_back(std::move(replicas));
   }
+  if (!preferred_rack.empty()) include_rack(preferred_rack, ring, start, plan);
   return plan;
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/ids.h"
@@ -19,10 +20,11 @@ struct Candidate {
 // all begin on the same broker. Requires 1 <= replication_factor <= candidates.size().
 //
 // Every broker leads within one of the same number of partitions; a partition's replicas share a
-// rack only when there are fewer racks than replicas.
+// rack only when there are fewer racks than replicas. Each partition has a replica in
+// `preferred_rack`, unless that is empty or has no candidate.
 std::vector<std::vector<base::BrokerId>> spread(std::vector<Candidate> candidates,
                                                 std::size_t partitions,
-                                                std::size_t replication_factor,
-                                                std::uint64_t start);
+                                                std::size_t replication_factor, std::uint64_t start,
+                                                std::string_view preferred_rack = {});
 
 }  // namespace controller::place

@@ -242,6 +242,11 @@ constexpr Def kDefs[] = {
      .documentation = "When a replica counts a record as written. With fsync, after it is flushed "
                       "to disk. With interval, immediately; it is flushed within 100 ms or 256 "
                       "KiB. With replicated, immediately; the operating system flushes it."},
+    {.name = "moldau.preferred.leader.rack",
+     .default_value = "",
+     .level = 11,
+     .documentation = "The broker.rack in which the topic's leaders should be. While a partition "
+                      "has no in-sync replica there, another one leads."},
     {.name = "moldau.remote.upload.max.ms",
      .type = Type::kLong,
      .default_value = "900000",

@@ -6,8 +6,10 @@
 
 #include "common/meta/tier/bucket.h"
 #include "controller/cluster/health/partition_health.h"
+#include "controller/cluster/health/rack_notices.h"
 #include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/relocation.h"
+#include "controller/cluster/topics/preferred_rack.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -69,6 +71,7 @@ class Examination {
     report_coordinators();
     tell_brokers();
     tell_rest();
+    add_rack_notices(reply_, image_);
     reply_.set_partitions(image_.partition_count());
     reply_.set_healthy(!sick_);
     return std::move(reply_);
@@ -99,7 +102,8 @@ class Examination {
     }
     if (is_moving(partition)) moving_.add(topic, index);
     const bool led = partition.leader != meta::kNoBroker;
-    if (led && partition.leader != partition.replicas.front()) strange_.add(topic, index);
+    if (led && partition.leader != preferred_leader(partition, rules.rack, image_))
+      strange_.add(topic, index);
   }
 
   void tell(Group& group, proto::FindingKind kind, std::string message) {

@@ -248,10 +248,10 @@ Verdict<void> MirrorUpdates::add_partitions(const meta::Topic& topic, const Sour
   const meta::Partition& first = topic.partitions.front();
   const auto placed =
       place_replicas(static_cast<std::size_t>(added), first.replicas.size() - first.removing.size(),
-                     image_, random_);
+                     topic.configs, image_, random_);
   if (!placed) return std::unexpected(placed.error());
   for (const Replicas& replicas : *placed) {
-    proto::Record record = new_partition(topic.id, index, replicas, image_);
+    proto::Record record = new_partition(topic.id, index, replicas, topic.configs, image_);
     record.mutable_partition()->set_leader_epoch(epoch);
     if (mirror.state == meta::MirrorState::kResyncing) {
       record.mutable_partition()->set_unclean_leader_epoch(epoch);

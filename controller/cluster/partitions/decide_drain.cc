@@ -3,6 +3,7 @@
 
 #include "common/meta/apply.h"
 #include "controller/cluster/partitions/movement.h"
+#include "controller/cluster/topics/preferred_rack.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -154,7 +155,8 @@ std::vector<proto::Record> drain_step(const meta::Image& image, const Settings& 
       if (is_moving(partition)) continue;
       auto leaving = std::ranges::find_if(partition.replicas, draining);
       if (leaving == partition.replicas.end()) continue;
-      const auto next = place::heir(seats, partition.replicas, *leaving);
+      const auto next =
+          place::heir(seats, partition.replicas, *leaving, preferred_rack(topic->configs));
       if (!next) continue;
       Replicas target = partition.replicas;
       std::ranges::replace(target, *leaving, *next);

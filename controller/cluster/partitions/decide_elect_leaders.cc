@@ -7,6 +7,7 @@
 
 #include "controller/cluster/partitions/movement.h"
 #include "controller/cluster/partitions/partition_change.h"
+#include "controller/cluster/topics/preferred_rack.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -27,7 +28,9 @@ Verdict<void> elect(Kind kind, const meta::Topic* topic, std::int32_t index,
   }
   const meta::Partition& partition = topic->partitions[static_cast<std::size_t>(index)];
   const std::string name = topic->name + "-" + std::to_string(index);
-  const bool done = kind == Kind::kPreferred ? partition.leader == partition.replicas.front()
+  const base::BrokerId preferred =
+      preferred_leader(partition, preferred_rack(topic->configs), image);
+  const bool done = kind == Kind::kPreferred ? partition.leader == preferred
                                              : partition.leader != meta::kNoBroker;
   if (done) {
     return refuse(ErrorCode::kElectionNotNeeded, "No election is needed for " + name + ".");
@@ -40,16 +43,16 @@ Verdict<void> elect(Kind kind, const meta::Topic* topic, std::int32_t index,
     rules.unclean = true;
   }
   auto record = change.decide(Roster(image), rules);
-  const bool elected = kind == Kind::kPreferred ? change.leader() == change.replicas.front()
-                                                : change.leader() != meta::kNoBroker;
+  const bool elected =
+      kind == Kind::kPreferred ? change.leader() == preferred : change.leader() != meta::kNoBroker;
   if (elected && record) {
     out.push_back(std::move(*record));
     return {};
   }
   if (kind == Kind::kPreferred) {
     return refuse(ErrorCode::kPreferredLeaderNotAvailable,
-                  "Broker " + std::to_string(change.replicas.front().value()) + " cannot lead " +
-                      name + ": it is not in sync.");
+                  "Broker " + std::to_string(preferred.value()) + " cannot lead " + name +
+                      ": it is not in sync.");
   }
   return refuse(ErrorCode::kEligibleLeadersNotAvailable, "No replica of " + name + " is live.");
 }
@@ -67,9 +70,10 @@ std::set<base::BrokerId> unsettled(const meta::Image& image) {
   return out;
 }
 
-bool may_take_back(const meta::Partition& partition, const std::set<base::BrokerId>& unsettled,
-                   const Roster& roster, const meta::Image& image) {
-  const base::BrokerId preferred = partition.replicas.front();
+bool may_take_back(const meta::Partition& partition, std::string_view rack,
+                   const std::set<base::BrokerId>& unsettled, const Roster& roster,
+                   const meta::Image& image) {
+  const base::BrokerId preferred = preferred_leader(partition, rack, image);
   return partition.leader != meta::kNoBroker && partition.leader != preferred &&
          !is_moving(partition) && contains(partition.isr, preferred) &&
          roster.can_write(preferred, partition.directories) && !unsettled.contains(preferred) &&
@@ -140,10 +144,11 @@ std::vector<proto::Record> balance_step(const meta::Image& image, const Settings
   const auto behind = unsettled(image);
   const Roster roster(image);
   for (const auto& [name, topic] : image.topics()) {
+    const std::string_view rack = preferred_rack(topic->configs);
     std::int32_t index = -1;
     for (const meta::Partition& partition : topic->partitions) {
       ++index;
-      if (!may_take_back(partition, behind, roster, image)) continue;
+      if (!may_take_back(partition, rack, behind, roster, image)) continue;
       PartitionChange change(*topic, index);
       change.wish = place::Wish::kPreferred;
       auto record = change.decide(roster, TopicRules::of(topic->configs, image, settings));

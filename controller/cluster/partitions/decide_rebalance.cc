@@ -4,6 +4,7 @@
 
 #include "common/base/mutant.h"
 #include "controller/cluster/partitions/movement.h"
+#include "controller/cluster/topics/preferred_rack.h"
 #include "controller/cluster/verdict.h"
 
 namespace controller::cluster {
@@ -58,6 +59,7 @@ std::vector<Planned> plan(const meta::Image& image, const ReplicaSizes& sizes, i
   std::vector<Planned> places;
   std::vector<place::Row> rows;
   place::Sizes bytes;
+  place::Racks racks;
   auto seats = seats_of(image);
   const bool known = sizes.complete(image);
   for (const auto& [name, topic] : image.topics()) {
@@ -68,6 +70,7 @@ std::vector<Planned> plan(const meta::Image& image, const ReplicaSizes& sizes, i
       const bool may_move = !is_moving(partition) && partition.leader != meta::kNoBroker &&
                             partition.isr.size() == partition.replicas.size();
       rows.push_back(may_move ? partition.replicas : place::Row());
+      racks.push_back(preferred_rack(topic->configs));
       if (!known) continue;
       bytes.push_back(sizes.of(topic->id, index, partition));
       for (const base::BrokerId id : destination(partition)) {
@@ -79,7 +82,7 @@ std::vector<Planned> plan(const meta::Image& image, const ReplicaSizes& sizes, i
   std::vector<Planned> out;
   for (const place::Move& move :
        place::rebalance(std::move(seats), std::move(rows), bytes,
-                        static_cast<std::size_t>(std::max(0, moves_max)))) {
+                        static_cast<std::size_t>(std::max(0, moves_max)), racks)) {
     out.push_back({places[move.partition].topic, places[move.partition].index, move.to});
   }
   return out;

@@ -1,6 +1,9 @@
 #include "controller/cluster/partitions/movement.h"
 
 #include <map>
+#include <string_view>
+
+#include "controller/cluster/topics/preferred_rack.h"
 
 namespace controller::cluster {
 
@@ -10,8 +13,9 @@ std::vector<place::Seat> seats_of(const meta::Image& image) {
     seats[id] = {.id = id, .rack = broker->rack, .open = broker->live() && !broker->draining};
   }
   for (const auto& [name, topic] : image.topics()) {
+    const std::string_view rack = preferred_rack(topic->configs);
     for (const meta::Partition& partition : topic->partitions) {
-      const Replicas replicas = destination(partition);
+      const Replicas replicas = by_preference(destination(partition), {}, rack, image);
       for (base::BrokerId id : replicas) {
         if (auto seat = seats.find(id); seat != seats.end()) ++seat->second.replicas;
       }

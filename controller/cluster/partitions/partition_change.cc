@@ -7,6 +7,7 @@
 #include "common/base/check.h"
 #include "common/base/mutant.h"
 #include "common/meta/apply.h"
+#include "controller/cluster/topics/preferred_rack.h"
 
 namespace controller::cluster {
 namespace {
@@ -67,6 +68,7 @@ TopicRules TopicRules::of(const meta::Configs& topic, const meta::Configs& clust
   rules.unclean = in_force("unclean.leader.election.enable", topic, cluster, settings) == "true";
   rules.durable = in_force("moldau.durability", topic, cluster, settings) == "fsync";
   rules.records_unclean = level >= base::kTruncationGuardLevel;
+  rules.rack = preferred_rack(topic);
   return rules;
 }
 
@@ -156,7 +158,8 @@ void PartitionChange::elect(const Roster& roster, const TopicRules& rules) {
                           ? std::nullopt
                           : std::optional<base::BrokerId>(leader_);
   const auto can_write = [&](base::BrokerId id) { return roster.can_write(id, directories); };
-  auto chosen = place::choose_leader({.replicas = replicas,
+  const Replicas ranked = by_preference(replicas, isr, rules.rack, roster.image());
+  auto chosen = place::choose_leader({.replicas = ranked,
                                       .isr = isr_lost_ ? Replicas{} : isr,
                                       .elr = elr,
                                       .leader = leader,
@@ -177,7 +180,7 @@ void PartitionChange::elect(const Roster& roster, const TopicRules& rules) {
       return roster.live(id) && roster.storage(id, directories) == meta::Storage::kFull;
     };
     const auto full = place::choose_leader(
-        {.replicas = replicas, .isr = isr, .elr = elr, .leader = std::nullopt, .live = is_full});
+        {.replicas = ranked, .isr = isr, .elr = elr, .leader = std::nullopt, .live = is_full});
     if (full) chosen = full;
   }
   leader_ = chosen ? chosen->leader : meta::kNoBroker;

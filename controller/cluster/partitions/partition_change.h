@@ -19,6 +19,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 
 #include "common/base/min_in_sync.h"
 #include "common/meta/image.h"
@@ -37,6 +38,7 @@ class Roster {
   void find(base::BrokerId id) { found_.insert(id); }     // becomes unfenced
   void replace(const meta::Broker& broker) { replaced_[broker.id] = broker; }
 
+  const meta::Image& image() const { return image_; }
   // Registered and not fenced.
   bool present(base::BrokerId id) const;
   // Also not shutting down.
@@ -66,6 +68,7 @@ struct TopicRules {
   // still has it.
   bool durable = false;
   bool records_unclean = false;  // the feature version has unclean_leader_epoch
+  std::string rack;              // Leaders should be there, unless it is empty.
 
   static TopicRules of(const meta::Configs& topic, const meta::Image& image,
                        const Settings& settings);

@@ -98,11 +98,11 @@ Verdict<void> restore_topic(const proto::BackupMetadata::Topic& topic, const met
                             base::Random& random, RestoredRecords& out) {
   const std::size_t factor = std::clamp<std::size_t>(
       image.assignable_broker_count(), 1, static_cast<std::size_t>(topic.replication_factor()));
-  const auto placed =
-      place_replicas(static_cast<std::size_t>(topic.partitions()), factor, image, random);
-  if (!placed) return std::unexpected(placed.error());
   meta::Configs configs;
   for (const auto& entry : topic.configs()) configs[entry.key()] = entry.value();
+  const auto placed =
+      place_replicas(static_cast<std::size_t>(topic.partitions()), factor, configs, image, random);
+  if (!placed) return std::unexpected(placed.error());
   // Consumers that outlive the old cluster ignore metadata with lower epochs than they have seen.
   const std::int32_t epoch = topic.leader_epoch() + kRestoreEpochMargin;
   auto* record = out.emplace_back().mutable_topic();
@@ -115,7 +115,8 @@ Verdict<void> restore_topic(const proto::BackupMetadata::Topic& topic, const met
     record->set_restored_epoch(epoch);
   std::int32_t index = 0;
   for (const Replicas& replicas : *placed) {
-    out.push_back(new_partition(meta::from_proto(topic.topic_id()), index++, replicas, image));
+    out.push_back(
+        new_partition(meta::from_proto(topic.topic_id()), index++, replicas, configs, image));
     out.back().mutable_partition()->set_leader_epoch(epoch);
   }
   add_config_records(proto::CONFIG_RESOURCE_TOPIC, topic.name(), {}, configs, out);

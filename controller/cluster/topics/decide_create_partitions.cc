@@ -52,14 +52,14 @@ Verdict<std::vector<proto::Record>> grow(const proto::CreatePartitionsRequest::T
       partitions.push_back(std::move(replicas));
     }
   } else {
-    auto placed = place_replicas(added, factor, image, random);
+    auto placed = place_replicas(added, factor, topic->configs, image, random);
     if (!placed) return std::unexpected(placed.error());
     partitions = std::move(*placed);
   }
   std::vector<proto::Record> records;
   std::int32_t index = have;
   for (const Replicas& replicas : partitions) {
-    records.push_back(new_partition(topic->id, index++, replicas, image));
+    records.push_back(new_partition(topic->id, index++, replicas, topic->configs, image));
     // On a promoted topic, the records of earlier leader epochs count as those of a link's source.
     // On a restored one, they count as those of the lost cluster.
     base::LeaderEpoch epoch = topic->tier.restored_epoch;

@@ -79,8 +79,8 @@ Verdict<std::vector<Replicas>> read_assignments(const proto::CreateTopicsRequest
 }
 
 Verdict<std::vector<Replicas>> place(const proto::CreateTopicsRequest::Topic& topic,
-                                     const meta::Image& image, const Settings& settings,
-                                     base::Random& random) {
+                                     const meta::Configs& configs, const meta::Image& image,
+                                     const Settings& settings, base::Random& random) {
   if (!topic.assignments().empty()) return read_assignments(topic, image);
   if (topic.replication_factor() < -1 || topic.replication_factor() == 0) {
     return refuse(ErrorCode::kInvalidReplicationFactor,
@@ -94,7 +94,7 @@ Verdict<std::vector<Replicas>> place(const proto::CreateTopicsRequest::Topic& to
       topic.partitions() == -1 ? settings.default_partitions : topic.partitions();
   std::size_t factor = static_cast<std::size_t>(std::max(topic.replication_factor(), 0));
   if (topic.replication_factor() == -1) factor = default_replication_factor(image, settings);
-  return place_replicas(static_cast<std::size_t>(partitions), factor, image, random);
+  return place_replicas(static_cast<std::size_t>(partitions), factor, configs, image, random);
 }
 
 Verdict<Planned> plan(const proto::CreateTopicsRequest::Topic& topic, const meta::Image& image,
@@ -115,7 +115,7 @@ Verdict<Planned> plan(const proto::CreateTopicsRequest::Topic& topic, const meta
   }
   auto configs = read_configs(topic, image, settings);
   if (!configs) return std::unexpected(configs.error());
-  auto partitions = place(topic, image, settings, random);
+  auto partitions = place(topic, *configs, image, settings, random);
   if (!partitions) return std::unexpected(partitions.error());
   return Planned{std::move(*configs), std::move(*partitions)};
 }
@@ -128,7 +128,7 @@ void add_records(const std::string& name, base::Uuid id, const Planned& planned,
   out.push_back(std::move(topic));
   std::int32_t index = 0;
   for (const Replicas& replicas : planned.partitions) {
-    out.push_back(new_partition(id, index++, replicas, image));
+    out.push_back(new_partition(id, index++, replicas, planned.configs, image));
   }
   add_config_records(proto::CONFIG_RESOURCE_TOPIC, name, {}, planned.configs, out);
 }

@@ -6,6 +6,7 @@
 #include "common/meta/apply.h"
 #include "common/meta/topic_name.h"
 #include "controller/cluster/decide.h"
+#include "controller/cluster/topics/preferred_rack.h"
 #include "controller/place/spread.h"
 
 namespace controller::cluster {
@@ -67,6 +68,7 @@ std::size_t default_replication_factor(const meta::Image& image, const Settings&
 
 Verdict<std::vector<Replicas>> place_replicas(std::size_t partitions,
                                               std::size_t replication_factor,
+                                              const meta::Configs& configs,
                                               const meta::Image& image, base::Random& random) {
   std::vector<place::Candidate> candidates;
   std::vector<place::Candidate> away;
@@ -87,11 +89,12 @@ Verdict<std::vector<Replicas>> place_replicas(std::size_t partitions,
   for (std::size_t i = 0; candidates.size() < replication_factor; ++i) {
     candidates.push_back(away[i]);
   }
-  return place::spread(std::move(candidates), partitions, replication_factor, random.next() >> 1);
+  return place::spread(std::move(candidates), partitions, replication_factor, random.next() >> 1,
+                       preferred_rack(configs));
 }
 
 proto::Record new_partition(base::Uuid topic, std::int32_t index, const Replicas& replicas,
-                            const meta::Image& image) {
+                            const meta::Configs& configs, const meta::Image& image) {
   proto::Record record;
   auto* partition = record.mutable_partition();
   meta::to_proto(topic, partition->mutable_topic_id());
@@ -99,12 +102,15 @@ proto::Record new_partition(base::Uuid topic, std::int32_t index, const Replicas
   partition->set_leader(meta::kNoBroker.value());
   const bool some_can = std::ranges::any_of(
       replicas, [&](base::BrokerId id) { return is_live(id, image) && can_write(id, image); });
+  Replicas isr;
   for (base::BrokerId id : replicas) {
     partition->add_replicas(id.value());
     if (!is_live(id, image) || (some_can && !can_write(id, image))) continue;
-    if (partition->isr_size() == 0) partition->set_leader(id.value());
+    isr.push_back(id);
     partition->add_isr(id.value());
   }
+  if (!isr.empty())
+    partition->set_leader(by_preference(isr, isr, preferred_rack(configs), image).front().value());
   return record;
 }
 

@@ -26,16 +26,18 @@ Verdict<void> check_assignment(const Replicas& replicas, std::size_t expected_co
                                const meta::Image& image);
 
 // Automatic placement on the live brokers that are not draining, and as far as those are too few on
-// brokers that are away; refuses what they cannot hold, and when nobody is there.
+// brokers that are away; refuses what they cannot hold, and when nobody is there. Each partition
+// gets a replica in the rack that the topic's configs prefer, if a live broker is there.
 Verdict<std::vector<Replicas>> place_replicas(std::size_t partitions,
                                               std::size_t replication_factor,
+                                              const meta::Configs& configs,
                                               const meta::Image& image, base::Random& random);
 
 std::size_t default_replication_factor(const meta::Image& image, const Settings& settings);
 
-// The record of a new partition: live replicas are in sync, the first of them leads.
+// The record of a new partition: live replicas are in sync, and the preferred one of them leads.
 proto::Record new_partition(base::Uuid topic, std::int32_t index, const Replicas& replicas,
-                            const meta::Image& image);
+                            const meta::Configs& configs, const meta::Image& image);
 
 // Adds what the topic must not take from the brokers' defaults. A transaction coordinator that lost
 // an abort in a power failure would let the producer's next commit include the aborted records.
