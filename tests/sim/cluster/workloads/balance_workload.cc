@@ -1,6 +1,7 @@
 // Replicas that the controller moves of its own accord: brokers are added, drained and taken back
 // in, balancing is started and paused, while machines end, freeze and are cut off. Once all is well
-// it comes to an end, with all racks used and brokers even.
+// it comes to an end, with all racks used and brokers even. Then the same happens again while the
+// rack that the topic prefers for its leaders changes.
 #include <algorithm>
 #include <functional>
 #include <map>
@@ -9,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "common/wire/msg/incremental_alter_configs_request.h"
+#include "common/wire/msg/incremental_alter_configs_response.h"
 #include "proto/controller.pb.h"
 #include "proto/methods.h"
 #include "tests/sim/cluster/clients/fresh_readers.h"
@@ -30,6 +33,7 @@ constexpr std::int32_t kPartitions = 16;
 constexpr std::int32_t kWritten = 3;  // of them
 constexpr std::int16_t kReplicas = 3;
 constexpr std::uint64_t kRestMax = 2000;
+constexpr milliseconds kStepPauseMax{3000};
 
 // Two brokers in one rack, one alone in its own, two in the third. The last ones come later.
 ClusterOptions options_for(base::Random& random) {
@@ -64,6 +68,7 @@ class BalanceRun {
     world_.run_for(seconds(50));
     over_ = true;
     if (!world_.failed()) heal_and_check();
+    if (!world_.failed()) prefer_racks();
     if (world_.failed() && world_.verbose()) cluster_.describe(kTopic);
   }
 
@@ -74,7 +79,7 @@ class BalanceRun {
 
   void step() {
     if (over_) return;
-    world_.after(milliseconds(random_.between(100, 3000)), [this] { step(); });
+    world_.after(milliseconds(random_.between(100, kStepPauseMax.count())), [this] { step(); });
     switch (random_.below(5)) {
       case 0:
         return harm(*cluster_.controllers[random_.below(cluster_.controllers.size())]);
@@ -164,6 +169,13 @@ class BalanceRun {
   // ---- the end
 
   void heal_and_check() {
+    heal_and_balance();
+    if (!world_.failed()) check_rest();
+    cluster_.check_replicas_equal(kTopic);
+    read_everything();
+  }
+
+  void heal_and_balance() {
     world_.trace("heal");
     cluster_.facts.slowness = 1;
     cluster_.heal();
@@ -187,9 +199,56 @@ class BalanceRun {
       return no_progress("120 s after all healed, balancing does not end");
     }
     check_even(*cluster_.image());
-    if (!world_.failed()) check_rest();
+  }
+
+  // No broker is in rack d. The leaders must reach the last rack although faults come in between.
+  void prefer_racks() {
+    std::string rack;
+    for (int round = 0; round < 2 && !world_.failed(); ++round) {
+      rack = {"abcd"[random_.below(4)]};
+      prefer(rack);
+      over_ = false;
+      step();
+      world_.run_for(seconds(8));
+      over_ = true;
+      cluster_.heal();
+      world_.run_for(kStepPauseMax);
+    }
+    if (!world_.failed()) heal_and_balance();
+    if (!world_.failed()) await_leaders(rack == "d" ? "" : rack);
+    if (!world_.failed()) prefer("");
+    if (!world_.failed()) await_leaders("");
     cluster_.check_replicas_equal(kTopic);
-    read_everything();
+  }
+
+  void prefer(const std::string& rack) {
+    world_.trace("prefer", rack);
+    wire::IncrementalAlterConfigsRequest request;
+    request.resources.push_back(
+        {.resource_type = proto::CONFIG_RESOURCE_TOPIC,
+         .resource_name = kTopic,
+         .configs = {{.name = "moldau.preferred.leader.rack", .value = rack}}});
+    const auto is_set = [](const wire::IncrementalAlterConfigsResponse& answer) {
+      return answer.responses.at(0).error_code == wire::ErrorCode::kNone;
+    };
+    if (!admin_.insist<wire::IncrementalAlterConfigsResponse>(request, 1, is_set))
+      no_progress("the preferred rack cannot be set");
+  }
+
+  // Without a rack, the first replicas must lead.
+  void await_leaders(const std::string& rack) {
+    const auto have_arrived = [&] {
+      const meta::ImagePtr now = cluster_.image();
+      if (!now) return false;
+      for (const meta::Partition& partition : now->topic(kTopic)->partitions) {
+        const meta::Broker* leader = now->broker(partition.leader);
+        if (!leader || (rack.empty() ? leader->id != partition.replicas[0] : leader->rack != rack))
+          return false;
+      }
+      return true;
+    };
+    if (!world_.run_until(have_arrived, seconds(30)))
+      no_progress("the leaders do not follow the preferred rack '" + rack + "'");
   }
 
   // The operator asks again and again until it is told that it is done.
