@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "broker/node/zone_traffic.h"
 #include "common/base/histogram.h"
 #include "common/base/metric_row.h"
 #include "common/base/time.h"
@@ -24,6 +25,7 @@ struct ReactorStats {
   base::Counter records_in;
   base::Counter batches_in;
   base::Counter fetch_bytes_out;
+  ZoneTraffic zones;
   std::array<base::Counter, kApiKeys> requests;
   // From the arrival of the whole request to the response's way to the socket, in ns.
   base::Histogram produce_ns;

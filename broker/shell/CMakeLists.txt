@@ -3,7 +3,7 @@ moldau_library(broker_shell
     group_metrics.cc held_partitions.cc link_metrics.cc
     high_watermarks.cc kafka_names.cc security/key_set_download.cc security/keyring.cc lag_series.cc listening.cc real_broker.cc
     registry_threads.cc remote_read_metrics.cc share_backlogs.cc share_partition_metrics.cc security/source_credentials.cc
-    telemetry_metrics.cc tier_metrics.cc topic_traffic.cc
+    telemetry_metrics.cc tier_metrics.cc topic_traffic.cc zone_metrics.cc
   DEPS broker host host_s3 config)
 
 # Apart, as it needs gRPC: `moldau dev` with one process links none.

@@ -19,6 +19,7 @@
 #include "broker/shell/kafka_names.h"
 #include "broker/shell/share_partition_metrics.h"
 #include "broker/shell/topic_traffic.h"
+#include "broker/shell/zone_metrics.h"
 
 namespace broker::shell {
 namespace {
@@ -373,6 +374,7 @@ void add_broker_metrics(host::Metrics& metrics, Broker& broker, bool kafka_names
   });
   add_topics(metrics, broker);
   add_traffic(metrics, broker);
+  add_zone_metrics(metrics, broker.node());
   add_disk(metrics, broker);
   add_replication(metrics, broker);
   add_moves(metrics, broker);

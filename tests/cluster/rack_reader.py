@@ -1,6 +1,6 @@
 """Reads a topic from its beginning with confluent-kafka's Python, as a consumer in a rack; prints the values.
 
-usage: rack_reader.py BOOTSTRAP TOPIC RACK COUNT"""
+usage: rack_reader.py BOOTSTRAP TOPIC RACK COUNT [CLIENT_ID]"""
 
 import sys
 import time
@@ -9,7 +9,7 @@ from confluent_kafka import Consumer
 
 bootstrap, topic, rack, count = sys.argv[1:5]
 consumer = Consumer({"bootstrap.servers": bootstrap, "client.rack": rack, "group.id": f"reader-{rack}",
-                     "auto.offset.reset": "earliest", "log_level": 0})
+                     "auto.offset.reset": "earliest", "log_level": 0, "client.id": (sys.argv[5:] or ["rdkafka"])[0]})
 consumer.subscribe([topic])
 seen = 0
 deadline = time.monotonic() + 30

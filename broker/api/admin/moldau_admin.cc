@@ -9,6 +9,7 @@
 #include "broker/api/proto_values.h"
 #include "broker/hosting/partition_table.h"
 #include "broker/link/links.h"
+#include "broker/node/zone_traffic.h"
 #include "broker/partition/partition.h"
 #include "common/base/level.h"
 #include "common/wire/msg/moldau_admin_request.h"
@@ -41,6 +42,20 @@ constexpr std::string_view kLossLevelMethods[] = {
     proto::methods::kListTopicRestores,
 };
 
+void add_zone_rates(const ZoneTraffic::Rates& rates, proto::TrafficReply& out) {
+  for (std::size_t i = 0; i < rates.flows.size(); ++i) {
+    auto& flow = *out.add_flows();
+    flow.set_cause(std::string(ZoneTraffic::kFlows[i].cause_name));
+    flow.set_zone(std::string(ZoneTraffic::kFlows[i].zone_name));
+    flow.set_bytes_per_second(rates.flows[i]);
+  }
+  for (const auto& [client_id, rate] : rates.busiest_consumers()) {
+    auto& consumer = *out.add_consumers_without_rack();
+    consumer.set_client_id(client_id);
+    consumer.set_bytes_per_second(rate);
+  }
+}
+
 base::Bytes traffic_of(Node& node) {
   proto::TrafficReply out;
   const auto table = node.partitions->snapshot();
@@ -64,6 +79,7 @@ base::Bytes traffic_of(Node& node) {
     client.set_bytes_out(counts->bytes_out);
     client.set_requests(counts->requests);
   }
+  add_zone_rates(zone_rates(node), out);
   base::Bytes bytes(out.ByteSizeLong());
   out.SerializeToArray(bytes.data(), static_cast<int>(bytes.size()));
   return bytes;

@@ -77,6 +77,7 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
       follower_(follower_of(context, request)),
       any_replica_(!follower_ && context.version >= 11),
       listener_(context.listener),
+      zone_meter_(context, request.rack_id, follower_),
       may_(context.may),
       is_impostor_(follower_ && !may_.act_as_broker(follower_->id.value())),
       application_(follower_ ? std::nullopt : application_of(context)),

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "broker/api/handler.h"
+#include "broker/api/records/zone_meter.h"
 #include "broker/fetch/fetch_session.h"
 #include "broker/group/offsets/repeat.h"
 #include "broker/hosting/partition_table.h"
@@ -137,6 +138,7 @@ class FetchOperation final : public PartitionListener,
   bool any_replica_;                               // followers may serve it (KIP-392)
   std::vector<base::BrokerId> nearby_;             // brokers in its rack that it may be sent to
   std::string listener_;
+  const ZoneMeter zone_meter_;
   const Permit may_;
   const bool is_impostor_;  // it says that it follows, and is no broker
   const std::optional<group::Fetcher> application_;

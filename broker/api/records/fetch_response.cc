@@ -96,6 +96,7 @@ void FetchOperation::answer() {
       plan_.session->move_to_back(key);
     }
   }
+  zone_meter_.count(response);
   reactor_.stats->fetch_bytes_out.add(static_cast<std::uint64_t>(bytes_));
   if (throttled_bytes_ > 0) {
     node_.throttles->leader.record(throttled_bytes_, reactor_.executor.now());

@@ -77,6 +77,7 @@ void ProduceOperation::inspect(Node& node) {
   for (const auto& topic : request_.topic_data) count += topic.partition_data.size();
   items_.reserve(count);
   const bool owns_id = !request_.transactional_id || may_.transaction(*request_.transactional_id);
+  std::uint64_t bytes = 0;
   for (std::size_t t = 0; t < request_.topic_data.size(); ++t) {
     auto& topic = request_.topic_data[t];
     const TopicPartitions* found = by_id ? table->find(topic.topic_id) : table->find(topic.name);
@@ -89,6 +90,7 @@ void ProduceOperation::inspect(Node& node) {
       // point.
       item.append.batch = {const_cast<std::byte*>(data.records.bytes.data()),
                            data.records.bytes.size()};
+      bytes += data.records.size();
       if (!owns_id || !writes) {
         refuse(item, owns_id ? ErrorCode::kTopicAuthorizationFailed
                              : ErrorCode::kTransactionalIdAuthorizationFailed);
@@ -110,6 +112,8 @@ void ProduceOperation::inspect(Node& node) {
       }
     }
   }
+  reactor_.stats->zones.add(ZoneTraffic::Cause::kProduce, Zone::kUnknown, bytes,
+                            reactor_.executor.now());
 }
 
 void ProduceOperation::admit() {

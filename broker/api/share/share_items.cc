@@ -82,6 +82,9 @@ base::Duration charge_share_records(Reactor& reactor, const Quota& quota,
   std::uint64_t bytes = 0;
   for (const share::Item& item : answer.items) bytes += item.records_size();
   reactor.stats->fetch_bytes_out.add(bytes);
+  // A ShareFetch has no rack.
+  reactor.stats->zones.add(ZoneTraffic::Cause::kConsume, Zone::kUnknown, bytes,
+                           reactor.executor.now());
   if (!quota || bytes == 0) return {};
   return quota.bucket->use(static_cast<double>(bytes), quota.limit, reactor.executor.now());
 }
