@@ -74,6 +74,16 @@ CLUSTER = [
         graph("Diverged replicas", "short", ("sum by (pod) (moldau_diverged_replicas{$S})", NODE), least=0,
               about="These replicas hold committed records that their leader lacks. An administrator must choose which to keep."),
     ]),
+    ("Zones", [
+        graph("Traffic by cause and zone", "Bps",
+              (rate("moldau_zone_traffic_bytes_total", "cause, zone"), "{{cause}}, {{zone}} zone"), stack=True, width=24,
+              about="Bytes of records, by the zone of the client or follower. Those of another zone usually cost money. "
+                    "Producers and share groups cannot send their zone, and brokers without a rack know none."),
+        table("Consumers without a zone", "Bps",
+              "topk(20, sum by (client_id) (moldau_consumer_without_rack_bytes_per_second{$S}))",
+              {"client_id": "Client ID"}, "Fetched", empty="None",
+              about="These consumers have no client.rack, so they read from the leaders in every zone."),
+    ]),
     ("Disk", [
         graph("Log size", "bytes", ("sum by (pod) (moldau_log_size_bytes{$S})", NODE), stack=True),
         graph("Free disk", "percentunit",

@@ -4,7 +4,7 @@ moldau_library(gateway_admin
     group_routes.cc link_routes.cc listing.cc protection.cc queue_routes.cc reassignment_routes.cc routes.cc
     security_routes.cc topic_changes.cc topic_routes.cc connect/connect_routes.cc connect/status_table.cc connect/status_topics.cc
     connect/worker_groups.cc connect/connector_changes.cc connect/connector_control.cc action_routes.cc endpoints.cc
-    charts/uncommitted.cc quota_routes.cc
+    charts/uncommitted.cc charts/zone_route.cc quota_routes.cc
     transaction_routes.cc
   DEPS admin config gateway_api gateway_records)
 moldau_test(gateway_admin_test

@@ -1,5 +1,7 @@
 #include "gateway/admin/endpoints.h"
 
+#include "gateway/admin/charts/zone_route.h"
+
 namespace gateway::console_api {
 namespace {
 
@@ -21,6 +23,7 @@ constexpr Endpoint kEndpoints[] = {
     {"PATCH", "/brokers/{broker}/configs", edit_broker_configs, "AlterConfigs on the cluster",
      kWrite},
     {"GET", "/quorum", get_quorum, kDescribeCluster},
+    {"GET", "/zones", get_zone_traffic, kDescribeCluster},
 
     {"GET", "/overview/chart", get_cluster_chart, kDescribeCluster},
     {"GET", "/brokers/{broker}/chart", get_broker_chart, kDescribeCluster},

@@ -227,6 +227,7 @@ def describes_the_cluster(stack: Stack) -> None:
     quorum = whole(gateway, "/quorum")
     equal([(each["id"], each["status"]) for each in quorum["members"] if each["role"] == "controller"],
           [(quorum["leader"], "leader")], "the quorum")
+    equal(whole(gateway, "/zones")["causes"], [], "the traffic by zone without racks")
     equal(whole(gateway, "/reassignments")["items"], [], "the reassignments")
     equal(gateway.call("GET", f"{API}/acls")["enabled"], False, "ACLs without an authorizer")
 

@@ -1,9 +1,10 @@
-// The list of brokers, and the controller quorum.
+// The list of brokers, the traffic between their zones, and the controller quorum.
 
 import { h } from "../lib/dom.js";
 import { bytes, number, words } from "../lib/format.js";
 import { fromServer, list, table } from "../lib/table.js";
 import { card, empty, later, link, meter, muted, pageHead, refreshButton, status, warningsOf } from "../lib/widgets.js";
+import { zoneTraffic } from "./zones.js";
 
 /** @import { View } from "../lib/view.js" */
 /**
@@ -64,6 +65,7 @@ async function quorum(view) {
 
 /** @param {View} view */
 export async function show(view) {
+  const zones = later(zoneTraffic(view));
   const controllers = later(quorum(view));
   return [
     pageHead("Brokers", { actions: refreshButton() }),
@@ -74,6 +76,7 @@ export async function show(view) {
       load: fromServer(view, "/console/api/brokers"),
       nothing: empty("broker", "No broker is registered", "A broker appears here once it has reached the controllers."),
     }),
+    zones,
     controllers,
   ];
 }
