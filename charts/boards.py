@@ -76,9 +76,14 @@ CLUSTER = [
     ]),
     ("Zones", [
         graph("Traffic by cause and zone", "Bps",
-              (rate("moldau_zone_traffic_bytes_total", "cause, zone"), "{{cause}}, {{zone}} zone"), stack=True, width=24,
+              (rate("moldau_zone_traffic_bytes_total", "cause, zone"), "{{cause}}, {{zone}} zone"), stack=True, width=12,
               about="Bytes of records, by the zone of the client or follower. Those of another zone usually cost money. "
                     "Producers and share groups cannot send their zone, and brokers without a rack know none."),
+        graph("Replication through the bucket", "Bps",
+              (rate("moldau_bucket_replication_bytes_total", "route") + ' or label_replace(vector(0), "route", "bucket", "", "")',
+               "{{route}}"), stack=True, width=12,
+              about="Bytes of topics with moldau.replication.transport=bucket, once for each follower. On every route but "
+                    "bucket, the leader sent them directly."),
         table("Consumers without a zone", "Bps",
               "topk(20, sum by (client_id) (moldau_consumer_without_rack_bytes_per_second{$S}))",
               {"client_id": "Client ID"}, "Fetched", empty="None",

@@ -87,6 +87,11 @@ def tier(metric: str, values: str, labels: str = "") -> tuple[str, str]:
     return (f"moldau_{metric}{{{NODE}{labels}}}", values)
 
 
+def routes(**per_minute: int) -> list[tuple[str, str]]:
+    return [node("moldau_bucket_replication_bytes_total", f"0+{count}x60", f',route="{route}"')
+            for route, count in per_minute.items()]
+
+
 def filling(free: int, delay: str) -> list[tuple[str, str]]:
     """What cannot be freed grows by one byte a second, and the leader that is behind is another broker."""
     leader = f'moldau_tier_copy_lag_seconds{{{NODE.replace("broker-1", "broker-2")},topic="events"}}'
@@ -182,6 +187,8 @@ FIRES = {
     "MoldauBucketNotOwned": ([tier("s3_owner", "0x60")], 5, [tier("s3_owner", "0 0 1x58")]),
     "MoldauBucketPermissionMissing": ([tier("s3_permission_missing", "1x60", ',operation="read"')], 5,
                                       [tier("s3_permission_missing", "0x60", ',operation="read"')]),
+    "MoldauBucketReplicationBypassed": (routes(bucket=45, upload_failed=45, low_rate=10, same_zone=900), 16,
+                                        routes(bucket=55, download_failed=45, catch_up=900, same_zone=900, shutdown=900)),
     "MoldauRecordsLost": ([tier("unacknowledged_losses", "1x60", ',kind="gap"')], 1,
                           [tier("unacknowledged_losses", "0x60", ',kind="gap"')]),
     "MoldauBackupStale": ([tier("backup_age_seconds", "901x60")], 5, [tier("s3_backup_age_seconds", "60x60")]),

@@ -11,7 +11,7 @@ NOT_METRICS = {"moldau_cluster"}  # SELECTOR matches these names of labels too.
 # These metrics exist only while there is a Connector. test_connect.py checks their names.
 OF_CONNECTORS = "moldau_operator_connector_"
 # These metrics exist only in a cluster with a bucket.
-OF_TIERS = ("moldau_tier_", "moldau_s3_", "moldau_backup_")
+OF_TIERS = ("moldau_tier_", "moldau_s3_", "moldau_backup_", "moldau_bucket_replication_")
 
 
 def text() -> str:

@@ -534,6 +534,23 @@ groups:
           description: "Without reading or writing, the disks fill. Without deleting, expired records stay in the bucket."
           runbook: docs/operations/alerts.md#moldaubucketpermissionmissing
           runbook_url: docs/operations/alerts.md#moldaubucketpermissionmissing
+      - alert: MoldauBucketReplicationBypassed
+        expr: >-
+          sum by (namespace, moldau_cluster, pod, route)
+          (rate(moldau_bucket_replication_bytes_total{route=~"upload_failed|download_failed|low_rate"}[5m]))
+          / ignoring (route) group_left sum by (namespace, moldau_cluster, pod)
+          (rate(moldau_bucket_replication_bytes_total{route=~"bucket|upload_failed|download_failed|low_rate"}[5m])) > 1 / 6
+          and ignoring (route) sum by (namespace, moldau_cluster, pod)
+          (rate(moldau_bucket_replication_bytes_total{route=~"upload_failed|download_failed|low_rate"}[5m]))
+          / sum by (namespace, moldau_cluster, pod)
+          (rate(moldau_bucket_replication_bytes_total{route=~"bucket|upload_failed|download_failed|low_rate"}[5m])) > 1 / 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pod }} replicates {{ $value | humanizePercentage }} directly instead of through the bucket: {{ $labels.route }}"
+          description: "Records are safe, but they cross zones directly. The brokers' logs name the cause."
+          runbook: docs/operations/alerts.md#moldaubucketreplicationbypassed
+          runbook_url: docs/operations/alerts.md#moldaubucketreplicationbypassed
       - alert: MoldauRecordsLost
         expr: max by (namespace, moldau_cluster, kind) (moldau_unacknowledged_losses) > 0
         for: 1m
