@@ -80,8 +80,8 @@ TEST(Defs, TopicConfigsAreKafkas) {
       EXPECT_EQ(def->default_value, known.default_value) << known.name;
     }
   }
-  // Four configs are Moldau's own, and five are Confluent's.
-  EXPECT_EQ(defs(Resource::kTopic).size(), std::size(kKafkaTopicConfigs) + 4 + 5);
+  // Five configs are Moldau's own, and five are Confluent's.
+  EXPECT_EQ(defs(Resource::kTopic).size(), std::size(kKafkaTopicConfigs) + 5 + 5);
   EXPECT_NE(find(Resource::kTopic, "moldau.durability"), nullptr);
 }
 
