@@ -23,6 +23,9 @@ from harness.tree import ROOT
 CONTROL_PATH = "/_faults"  # No bucket can have this name.
 SLOW_DOWN = b"<Error><Code>SlowDown</Code><Message>The proxy refused the request.</Message></Error>"
 DENIED = b"<Error><Code>AccessDenied</Code><Message>Access Denied.</Message></Error>"
+MISSING = b"<Error><Code>NoSuchKey</Code><Message>The proxy has hidden the object.</Message></Error>"
+ANSWERS = {"refused": ("503 Slow Down", SLOW_DOWN), "denied": ("403 Forbidden", DENIED),
+           "missing": ("404 Not Found", MISSING)}
 
 
 @dataclasses.dataclass
@@ -34,6 +37,8 @@ class Faults:
     lost: float = 0  # This fraction takes effect, but the connection closes instead of an answer.
     cut: float = 0  # For this fraction, the connection closes in the middle of the response's body.
     damaged: float = 0  # For this fraction, the first byte of the request's body is changed.
+    garbled: float = 0  # For this fraction of requests without a body, the first byte of the response's is changed.
+    missing: float = 0  # This fraction gets the status 404, and is not forwarded.
     only: str = ""  # Faults apply only to requests whose line, as in "PUT /bucket/key?query", contains this.
     times: int = -1  # Faults other than the delay end after so many, unless this is negative.
     denied: Sequence[str] = ()  # These methods, as `counts` names them, get the status 403, as from a policy.
@@ -161,7 +166,7 @@ class Relay:
                 return 0, ""
             if method in faults.denied:
                 return 0, "denied"
-            for name in ("refused", "lost", "cut", "damaged")[: 3 + has_body]:
+            for name in ("refused", "lost", "cut", "damaged" if has_body else "garbled", "missing"):
                 if faults.times and self.random.random() < getattr(faults, name):
                     faults.times -= 1
                     self.counts[name] += 1
@@ -171,11 +176,10 @@ class Relay:
     def relay(self, head: bytes, size: int, client: Peer, server: Peer) -> None:
         delay, fault = self.choose(head.partition(b"\r\n")[0].decode(), size > 0)
         time.sleep(delay)
-        if fault in ("refused", "denied"):
+        if fault in ANSWERS:
             with open(os.devnull, "wb") as nowhere:
                 client.forward(size, nowhere.fileno())
-            client.socket.sendall(response("403 Forbidden", DENIED) if fault == "denied"
-                                  else response("503 Slow Down", SLOW_DOWN))
+            client.socket.sendall(response(*ANSWERS[fault]))
             return
         if fault == "damaged":
             head, size = head + bytes([client.read(1)[0] ^ 1]), size - 1
@@ -185,8 +189,12 @@ class Relay:
         answer = server.read_until(b"\r\n\r\n")
         if fault == "lost":
             raise ConnectionError
-        client.socket.sendall(answer)
         size = 0 if head.startswith(b"HEAD") else int(header(answer, b"content-length") or 0)
+        if fault == "garbled" and size:
+            client.socket.sendall(answer + bytes([server.read(1)[0] ^ 1]))
+            size -= 1
+        else:
+            client.socket.sendall(answer)
         server.forward(size // 2 if fault == "cut" else size, client.socket.fileno())
         if fault == "cut":
             raise ConnectionError
