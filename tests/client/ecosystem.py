@@ -108,13 +108,13 @@ def properties(folder, name, pairs):
 class Worker(Program):
     """One worker of a Connect cluster, with exactly-once sources."""
 
-    def __init__(self, node, folder, name, lib):
+    def __init__(self, node, folder, name, lib, replicas):
         self.port = free_port()
         path = properties(folder, name + ".properties", {
             "bootstrap.servers": node.bootstrap, "group.id": "connect", "listeners": f"http://127.0.0.1:{self.port}",
             "config.storage.topic": "connect-configs", "offset.storage.topic": "connect-offsets",
-            "status.storage.topic": "connect-status", "config.storage.replication.factor": 1,
-            "offset.storage.replication.factor": 1, "status.storage.replication.factor": 1, "offset.storage.partitions": 5,
+            "status.storage.topic": "connect-status", "offset.storage.partitions": 5,
+            **{f"{store}.storage.replication.factor": replicas for store in ("config", "offset", "status")},
             "exactly.once.source.support": "enabled", "offset.flush.interval.ms": 500,
             "key.converter": "org.apache.kafka.connect.storage.StringConverter",
             "value.converter": "org.apache.kafka.connect.storage.StringConverter",
@@ -137,7 +137,7 @@ class Worker(Program):
         return status and status["tasks"] and all(task["state"] == "RUNNING" for task in status["tasks"])
 
 
-def connect(node, install, folder):
+def connect(node, install, folder, replicas=1):
     """Lines of a file go through a topic into another file, once each, though the worker is killed between."""
     source, sink = os.path.join(folder, "source.txt"), os.path.join(folder, "sink.txt")
 
@@ -150,7 +150,7 @@ def connect(node, install, folder):
             return []
         with open(sink) as file:
             return file.read().splitlines()
-    worker = Worker(node, folder, "connect", deps.ecosystem_lib(install))
+    worker = Worker(node, folder, "connect", deps.ecosystem_lib(install), replicas)
     write(0, 200)
     worker.launch()
     worker.until("the worker", 60, lambda: worker.ask("GET", "/connectors") == [])
@@ -253,6 +253,10 @@ def run_ecosystem(suite, context):
         with_nodes("ecosystem: MirrorMaker 2 between two nodes", 2, lambda a, b: mirror(a, b, install, a.folder)),
         *([("ecosystem: MirrorMaker 2 from Apache Kafka", from_kafka)] if context.long else []),
     ], at_once=2)
+    run_on_cluster(suite, context)
+
+
+def run_on_cluster(suite, context):
     name = "ecosystem of a cluster: Kafka Streams, exactly once, killed with a broker"
     if context.against == "kafka" or not suite.wants(name):
         return
@@ -265,7 +269,7 @@ def run_ecosystem(suite, context):
             cluster.dev("kill", "broker", "2")
             cluster.dev("restart", "broker", "2")
         try:
-            return streams(cluster, install, cluster.folder, disturb, replicas=3)
+            return streams(cluster, context.install, cluster.folder, disturb, replicas=3)
         finally:
             cluster.stop()
     suite.run(name, on_cluster)

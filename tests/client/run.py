@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Real clients against one node: Moldau, or Apache Kafka as the oracle for the same tests.
 
-usage: run.py --moldau BINARY [--against kafka | --cluster | --compare [--seed N] [--seeds N] [--record]]
+usage: run.py --moldau BINARY [--against kafka | --cluster | --bucket | --compare [--seed N] [--seeds N] [--record]]
               [--only WORD[,WORD]] [--long] [--install] [--keep]"""
 
 import argparse
@@ -26,6 +26,7 @@ from client import (
     storage,
     streams_groups,
     test_share_groups,
+    through_bucket,
     tools,
     transactions,
 )
@@ -44,6 +45,7 @@ class Context:
         self.against, self.binary, self.install, self.folder = (arguments.against, arguments.moldau, arguments.install, folder)
         self.long = arguments.long
         self.count = 0
+        self.make_cluster = MoldauCluster
 
     def new_folder(self):
         self.count += 1
@@ -62,7 +64,7 @@ class Context:
 
     def new_cluster(self, settings=None):
         """Three brokers, not started: of Moldau only."""
-        return MoldauCluster(self.new_folder(), self.binary, settings)
+        return self.make_cluster(self.new_folder(), self.binary, settings)
 
 
 def run_suite(suite, context, install):
@@ -95,6 +97,8 @@ def main():
     parser.add_argument("--against", choices=["moldau", "kafka"], default="moldau")
     parser.add_argument("--cluster", action="store_true",
                         help="only the clients, all of them, on three brokers that are restarted in turn")
+    parser.add_argument("--bucket", action="store_true",
+                        help="only the tests that suit three brokers, with topics that replicate through a bucket")
     parser.add_argument("--compare", action="store_true",
                         help="only random steps, sent to Moldau and to Apache Kafka, whose answers are compared")
     parser.add_argument("--seed", type=int, default=0, help="the first one that is compared")
@@ -112,6 +116,8 @@ def main():
     try:
         if arguments.cluster:
             rolling.run_rolling(suite, context, everybody=True)
+        elif arguments.bucket:
+            through_bucket.run_through_bucket(suite, context)
         elif arguments.compare and arguments.record:
             live.record(suite, context, arguments.seed or 1)
         elif arguments.compare:

@@ -182,26 +182,31 @@ def survives_each_broker(app: Application) -> None:
     app.await_tasks(standbys=PARTITIONS)
 
 
-def run_streams_groups(suite: Any, context: Any) -> None:
-    def run(name: str, test: Callable[[Application], None], brokers: int = 1) -> None:
-        def on_new_node() -> None:
-            node = context.new_node(SETTINGS) if brokers == 1 else context.new_cluster(SETTINGS)
-            node.start()
-            app = None
-            try:
-                app = Application(node, context.install, replicas=brokers)
-                test(app)
-            finally:
-                if app and app.program:
-                    app.program.kill()
-                node.stop()
-        suite.run(f"streams groups: {name}", on_new_node)
+def run_test(suite: Any, context: Any, name: str, test: Callable[[Application], None], brokers: int = 1) -> None:
+    def on_new_node() -> None:
+        node = context.new_node(SETTINGS) if brokers == 1 else context.new_cluster(SETTINGS)
+        node.start()
+        app = None
+        try:
+            app = Application(node, context.install, replicas=brokers)
+            test(app)
+        finally:
+            if app and app.program:
+                app.program.kill()
+            node.stop()
+    suite.run(f"streams groups: {name}", on_new_node)
 
-    run("two instances share tasks and standbys, exactly once", shares_tasks)
+
+def run_on_cluster(suite: Any, context: Any) -> None:
+    run_test(suite, context, "each of three brokers is killed", survives_each_broker, brokers=3)
+
+
+def run_streams_groups(suite: Any, context: Any) -> None:
+    run_test(suite, context, "two instances share tasks and standbys, exactly once", shares_tasks)
     if not context.long:
         return
-    run("from the classic protocol and back", migrates)
-    run("kafka-streams-groups", is_administered)
-    run("the node and the application are killed", survives_a_restart)
+    run_test(suite, context, "from the classic protocol and back", migrates)
+    run_test(suite, context, "kafka-streams-groups", is_administered)
+    run_test(suite, context, "the node and the application are killed", survives_a_restart)
     if context.against != "kafka":
-        run("each of three brokers is killed", survives_each_broker, brokers=3)
+        run_on_cluster(suite, context)

@@ -101,6 +101,8 @@ KINDS = {
                     needs="chromium openssl @client", long_wants="@java"),
     "rolling": Kind("all clients while brokers restart", CLIENT + " --cluster", options="--only --install --keep",
                     wants="@client @java"),
+    "bucket-clients": Kind("clients of topics that replicate through a bucket", CLIENT + " --bucket",
+                           options="--only --install --keep", wants="@client @java"),
     "compare": Kind("random requests to Moldau and to Apache Kafka", CLIENT + " --compare --seeds 100",
                     options="--only --seed --seeds --keep", needs="@client @java"),
     "large-metadata": Kind("a broker starts on the metadata of a million partitions",
