@@ -2,11 +2,13 @@
 
 MinIO is under the AGPL, so the tests download and run it, but nothing ships it."""
 
+import collections
 import datetime
 import hashlib
 import hmac
 import http.client
 import os
+import re
 import ssl
 import urllib.parse
 from collections.abc import Mapping
@@ -39,6 +41,12 @@ def minio_program() -> str:
                 raise deps.Missing("MinIO cannot be installed from conda-forge, so install it yourself and set "
                                    f"MOLDAU_MINIO to the program. The cause: {cause}") from error
     return f"{folder}/minio"
+
+
+def bytes_by_route(metrics: str) -> collections.Counter[str]:
+    """Reads from a broker's metrics how it has sent the records of topics that replicate through the bucket."""
+    series = re.findall(r'^moldau_bucket_replication_bytes_total\{route="(\w+)"\} (\S+)$', metrics, re.M)
+    return +collections.Counter({route: int(float(size)) for route, size in series})
 
 
 def signed_headers(method: str, host: str, path: str, query: str) -> dict[str, str]:

@@ -19,8 +19,7 @@ from harness.cgroup import Cgroup
 from harness.checks import Failed, check, equal
 from harness.cluster import Cluster
 from harness.deps import Missing
-from harness.minio import Minio, TieredSites
-from harness.node import MoldauNode
+from harness.minio import Minio, TieredSites, bytes_by_route
 from harness.process import cpu_seconds, kill_all, start_together
 from harness.s3_proxy import FaultProxy
 from harness.wait import until
@@ -29,8 +28,7 @@ DELAY = 0.030
 # The warm-up writes more than this, so a broker then reuses its pages. Untouched ones are dear in a virtual machine.
 BROKER_MEMORY = 128 << 20
 SETTINGS = {"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
-            "min.insync.replicas": "2", "group.initial.rebalance.delay.ms": "1000"}
-ROUTES = ("bucket", "upload_failed", "download_failed", "low_rate", "same_zone", "catch_up", "shutdown")
+            "group.initial.rebalance.delay.ms": "1000"}
 
 
 class Scenario(NamedTuple):
@@ -53,9 +51,10 @@ SCENARIOS = {
 
 
 class Result(NamedTuple):
-    """All but the failed writes is of the measured window."""
+    """The failed writes are those of the whole load, and the routes include the seconds around the window."""
 
     counts: Mapping[str, float]  # This is how much each count of `Site.counts` has grown.
+    routes: collections.Counter[str]
     produced_size: int
     latencies: Sequence[float]  # They are sorted, and in seconds.
     failed_count: int
@@ -74,12 +73,11 @@ class Site(NamedTuple):
         counts["cpu"] = sum(cpu_seconds(broker.process.pid) for broker in self.brokers)
         if self.proxy:
             counts.update(self.proxy.counts())
-            counts.update({route: sum(bytes_by(broker, route) for broker in self.brokers) for route in ROUTES})
         return counts
 
-
-def bytes_by(broker: MoldauNode, route: str) -> float:
-    return broker.metric("moldau_bucket_replication_bytes_total", f'route="{route}"')
+    def routes(self) -> collections.Counter[str]:
+        """Reading metrics takes the brokers' time, so it belongs outside the window."""
+        return sum((bytes_by_route(each.get("/metrics")) for each in self.brokers if self.minio), collections.Counter())
 
 
 @contextlib.contextmanager
@@ -130,7 +128,9 @@ def create_topic(bootstrap: str, scenario: Scenario) -> None:
     """Leaders take turns, so the range assignor gives each consumer a partition of each zone, as on average."""
     firsts = [0 if scenario.leads_in_one_zone else index for index in range(PARTITIONS)]
     replicas = [[(first + step) % 3 + 1 for step in range(3)] for first in firsts]
-    configs = {"moldau.replication.transport": "bucket"} if scenario.uses_bucket else {}
+    configs = {"min.insync.replicas": "2"}
+    if scenario.uses_bucket:
+        configs["moldau.replication.transport"] = "bucket"
     admin = AdminClient({"bootstrap.servers": bootstrap, "log_level": 0})
     until("the cluster has three brokers", PATIENCE, lambda: len(admin.list_topics(timeout=PATIENCE).brokers) == 3)
     admin.create_topics([NewTopic(TOPIC, PARTITIONS, replica_assignment=replicas, config=configs)])[TOPIC].result()
@@ -160,10 +160,12 @@ def measure(sites: TieredSites, site: Site, scenario: Scenario, rate: float, war
     start = time.monotonic() + 0.2
     for producer in producers:
         producer.order((start, start + warm + seconds + 1, rate / RECORD_SIZE / len(producers)))
-    time.sleep(start + warm - time.monotonic())
+    time.sleep(start + warm - 2 - time.monotonic())
+    early_routes = site.routes()
+    time.sleep(max(0, start + warm - time.monotonic()))
     before = site.counts()
     if scenario.kills_bucket and site.minio:
-        check(before["bucket"], "no bytes went through the bucket before it was killed")
+        check(early_routes["bucket"], "no bytes went through the bucket before it was killed")
         site.minio.kill()
     time.sleep(max(0, start + warm + seconds - time.monotonic()))
     after = site.counts()
@@ -182,7 +184,7 @@ def measure(sites: TieredSites, site: Site, scenario: Scenario, rate: float, war
     # A write that is still waiting when the bucket is killed belongs to the pause.
     waits = sorted(wait for _, due, wait in writes if due + wait >= before["seconds"] and due < after["seconds"])
     counts = collections.defaultdict(float, {name: count - before[name] for name, count in after.items()})
-    return Result(counts, len(inside) * RECORD_SIZE, waits, len(errors))
+    return Result(counts, site.routes() - early_routes, len(inside) * RECORD_SIZE, waits, len(errors))
 
 
 def run_scenario(sites: TieredSites, scenario: Scenario, arguments: argparse.Namespace) -> Result:

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from bench.report import number
 from bench.zones.network import ROLES
-from bench.zones.scenarios import ROUTES, SCENARIOS, Result
+from bench.zones.scenarios import SCENARIOS, Result
 
 MONTH_SECONDS = 30 * 86400
 # These are the prices of AWS in dollars. A listing costs as much as a PUT, and a DELETE is free.
@@ -42,8 +42,8 @@ def figures(result: Result, is_kafka: bool) -> Iterator[tuple[str, float]]:
     yield "p50 of acknowledgements, ms", latency_ms(result, 0.5)
     yield "p99 of acknowledgements, ms", latency_ms(result, 0.99)
     yield "CPU of the brokers, s/GB", cpu_per_gb(result)
-    yield from ((f"Route `{route}` as the brokers count it, %", 100 * per_second(route) / per_second(*ROUTES))
-                for route in ROUTES if result.counts[route])
+    for route, size in result.routes.most_common():
+        yield f"Route `{route}` as the brokers count it, %", 100 * size / result.routes.total()
 
 
 # A target has a title, its limit, the scenarios that it needs, and a function of their results.
