@@ -3,7 +3,6 @@
 import collections
 import contextlib
 import functools
-import re
 import urllib.request
 from collections.abc import Callable
 from typing import Any
@@ -12,7 +11,7 @@ from client import consumer_groups, ecosystem, rolling, streams_groups, test_sha
 from harness.checks import check
 from harness.deps import Missing
 from harness.dev import MoldauCluster
-from harness.minio import Minio
+from harness.minio import Minio, bytes_by_route
 from harness.node import Settings
 from harness.process import Exit
 from harness.sanitizer import scaled
@@ -20,7 +19,6 @@ from harness.suite import Suite
 
 SETTINGS = {"moldau.replication.transport": "bucket", "moldau.replication.bucket.min.bytes.per.second": 0,
             "moldau.replication.bucket.interval.ms": 20, "default.replication.factor": 3}
-SERIES = re.compile(r'^moldau_bucket_replication_bytes_total\{route="(\w+)"\} (\S+)$', re.M)
 
 
 class BucketCluster(MoldauCluster):
@@ -33,7 +31,7 @@ class BucketCluster(MoldauCluster):
     def count(self, broker: int) -> None:
         url = f"http://{self.member('broker', broker)['http']}/metrics"
         with contextlib.suppress(OSError), urllib.request.urlopen(url, timeout=scaled(5)) as answer:
-            self.routes.update({route: int(float(size)) for route, size in SERIES.findall(answer.read().decode())})
+            self.routes += bytes_by_route(answer.read().decode())
 
     def dev(self, *words: str) -> str:
         if words[:2] in (("kill", "broker"), ("stop", "broker")):
@@ -50,7 +48,7 @@ def check_routes(clusters: list[BucketCluster]) -> str:
     """Each cluster has sent bytes through the bucket. Restarts and a busy machine make some go directly."""
     for cluster in clusters:
         cluster.stop()
-        check(cluster.routes["bucket"], f"the cluster in {cluster.folder} has only the routes {+cluster.routes}")
+        check(cluster.routes["bucket"], f"the cluster in {cluster.folder} has only the routes {cluster.routes}")
     total = sum((cluster.routes for cluster in clusters), collections.Counter[str]())
     return ", ".join(f"{route}: {size:,}" for route, size in total.most_common())
 

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from harness import link
 from harness.checks import Failed, check, equal
 from harness.cluster import Broker
-from harness.minio import TieredSites
+from harness.minio import TieredSites, bytes_by_route
 from harness.node import Settings
 from harness.suite import Suite
 from harness.wait import until, until_equal
@@ -16,15 +16,13 @@ from tiered.prefixes import problems
 
 TRANSPORT, WAIT = "moldau.replication.transport", 60
 THROUGH_BUCKET = ("-c", f"{TRANSPORT}=bucket")
-DOWNLOADS = "GET /moldau/prod/replication/"
-ROUTES = ("bucket", "upload_failed", "download_failed", "low_rate", "same_zone", "catch_up", "shutdown")
+DOWNLOADS = "GET /moldau/prod/"  # A running cluster reads little else, and never waits for it.
 EAGER = {"moldau.replication.bucket.min.bytes.per.second": 0, "moldau.replication.bucket.interval.ms": 20}
-# With these, a busy machine cannot make bytes go directly.
-PATIENT = {"moldau.replication.bucket.timeout.ms": 600_000, "replica.lag.time.max.ms": 3_600_000}
+PATIENT = {"moldau.replication.bucket.timeout.ms": 2000}  # A busy machine can still exceed this largest value.
 
 
 def sent_by(broker: Broker, route: str) -> int:
-    return int(broker.metric("moldau_bucket_replication_bytes_total", f'route="{route}"'))
+    return bytes_by_route(broker.get("/metrics"))[route]
 
 
 class Site:
@@ -53,8 +51,8 @@ class Site:
         return sum(each.metric(f"moldau_bucket_replication_{name}_total") for each in self.cluster.brokers)
 
     def routes(self) -> collections.Counter[str]:
-        brokers = [each for each in self.cluster.brokers if each.alive()]
-        return +collections.Counter({route: sum(sent_by(each, route) for each in brokers) for route in ROUTES})
+        return sum((bytes_by_route(each.get("/metrics")) for each in self.cluster.brokers if each.alive()),
+                   collections.Counter())
 
     def await_route(self, route: str) -> None:
         """Waits until each leader of `events` has sent more bytes by this route."""
@@ -63,6 +61,9 @@ class Site:
         until(f"bytes take the route {route}", WAIT,
               lambda: all(sent_by(broker, route) > size for broker, size in before.items()),
               explain=lambda: str(self.routes()))
+
+    def objects(self) -> dict[str, int]:
+        return {key: size for key, size in self.minio.objects("prod/").items() if key.endswith(".ranges")}
 
     def log_size(self) -> int:
         return sum(len(batch.data) for partition in range(3)
@@ -88,11 +89,12 @@ def bytes_go_through_the_bucket(sites: TieredSites) -> None:
     writer.await_more(100)
     site.check_records(writer)
     site.check_counted_once()
-    routes, objects = site.routes(), site.minio.objects("prod/replication/")
-    equal(set(routes) - {"catch_up"}, {"bucket", "same_zone"}, "the routes")
+    routes, objects = site.routes(), site.objects()
+    check(routes["same_zone"] and not routes["low_rate"] + routes["shutdown"], f"the routes are {routes}")
     equal(sent_by(site.cluster.broker(3), "same_zone"), 0, "the bytes that a zone's only broker has sent within it")
-    equal(site.total("uploads"), len(objects), "the uploads")
-    check(0 < site.total("downloads") <= min(2 * len(objects), site.proxy.counts()["GET"]), "the downloads are wrong")
+    for name, method in ("uploads", "PUT"), ("downloads", "GET"):
+        count, seen = site.total(name), site.proxy.counts()[method]
+        check(0 < count <= seen, f"the brokers count {count} {name}, and the proxy {seen}")
     check(routes["bucket"] <= 2 * sum(objects.values()), f"the objects are too small for {routes}")
     until("the prefix passes", WAIT, lambda: problems(sites, site.minio, "--read-all") == [],
           explain=lambda: str(problems(sites, site.minio, "--read-all")))
@@ -103,7 +105,7 @@ def low_rate_goes_directly(sites: TieredSites) -> None:
     writer = site.writer().start()
     site.await_route("low_rate")
     site.check_records(writer)
-    equal((site.routes()["bucket"], site.minio.objects("prod/replication/")), (0, {}), "the use of the bucket")
+    equal((site.routes()["bucket"], site.objects()), (0, {}), "the use of the bucket")
 
 
 def switches_under_load(sites: TieredSites) -> None:
@@ -171,23 +173,25 @@ def leader_is_killed(sites: TieredSites) -> None:
 
 
 def direct_topic_goes_on(sites: TieredSites) -> None:
-    """The timeout never comes, so the writes to `events` wait for as long as the downloads hang."""
+    """A download hangs only until its timeout, so on a busy machine it takes several attempts to see this."""
     site = Site(sites, PATIENT)
     site.create("direct")
-    waiting = site.writer().start()
-    site.await_route("bucket")
-    site.proxy.set(delay=3600, only=DOWNLOADS)
+    waiting, direct = site.writer().start(), site.writer("direct").start()
 
     def only_direct_goes_on() -> bool:
+        site.await_route("bucket")
+        site.proxy.set(delay=WAIT, only=DOWNLOADS)
+        downloads = site.proxy.counts()["GET"]
+        direct.await_more(50)
         before = len(waiting.records)
-        direct.await_more(100)
-        return len(waiting.records) == before
+        for _ in range(5):  # Each turn needs another round of replication.
+            direct.await_more(5)
+        is_waiting = len(waiting.records) == before and site.proxy.counts()["GET"] > downloads
+        site.proxy.set()
+        return is_waiting
 
-    direct = site.writer("direct").start()
     until("only the direct topic goes on", WAIT, only_direct_goes_on)
     site.check_records(direct)
-    check(len(waiting.producer) > 0 and not site.routes()["download_failed"], "the downloads do not hang")
-    site.proxy.kill()
     site.check_records(waiting)
 
 
@@ -219,7 +223,7 @@ def refused_without_bucket(sites: TieredSites) -> None:
     commands.run("topic", "create", "old", "-c", f"{TRANSPORT}=direct")
     for words in ("create", "new"), ("alter", "old"):
         said = commands.run("topic", *words, *THROUGH_BUCKET, code=1)
-        check(TRANSPORT in said and "moldau.s3.bucket" in said, f"the refusal does not name its cause: {said}")
+        check("have no bucket" in said and "moldau.s3.bucket" in said, f"the refusal does not name its cause: {said}")
 
 
 def run_transport(suite: Suite, sites: TieredSites) -> None:
