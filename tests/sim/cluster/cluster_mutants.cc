@@ -242,9 +242,9 @@ constexpr Defect kDefects[] = {
     {"group-forgets-repeats", 1, sim::run_moved_groups},
     {"link-resets-repeating-consumers", 1, sim::run_moved_groups},
     {"link-resets-unknown-consumers", 14, sim::run_moved_groups},
-    {"transport-trusts-the-bucket", 1, sim::run_bucket_replication},
-    {"transport-delays-other-markers", 1, sim::run_bucket_bypass},
-    {"transport-sends-markers-one-by-one", 1, sim::run_bucket_bypass},
+    {"transport-trusts-the-bucket", 27, sim::run_bucket_replication},
+    {"transport-delays-other-markers", 2, sim::run_bucket_bypass},
+    {"transport-sends-markers-one-by-one", 2, sim::run_bucket_bypass},
     // throttles
     {"throttle-holds-those-in-sync", 1, sim::run_throttled},
 };

@@ -131,7 +131,7 @@ class BypassRun : private OperatedCluster {
 
   // One coordinator sends the markers of many producers, and those of one topic take long.
   void check_transactions() {
-    constexpr std::int32_t kProducerCount = 24;
+    constexpr std::int32_t kProducerCount = 36;
     admin.create({.name = "quick", .partitions = 3});
     admin.create({.name = "slow",
                   .partitions = kProducerCount,
@@ -148,7 +148,7 @@ class BypassRun : private OperatedCluster {
             cluster.brokers[0]->broker()->node().partitions->find(topic, partition);
         return static_cast<std::uint64_t>(replica->bounds().end.value());
       };
-      all.push_back({"a transaction in " + topic, end, topic == "slow" ? 1500ms : 700ms});
+      all.push_back({"a transaction in " + topic, end, topic == "slow" ? 1200ms : 700ms});
     }
     world.run_for(5s);
     watch(std::move(all), 5s);
