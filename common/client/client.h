@@ -22,6 +22,7 @@
 #include "common/client/connection.h"
 #include "common/client/error.h"
 #include "common/client/exchange.h"
+#include "common/client/read_replicas.h"
 #include "common/client/retry.h"
 #include "common/io/task.h"
 #include "common/wire/msg/metadata_response.h"
@@ -61,6 +62,7 @@ enum class Lane : std::uint8_t {
 struct PartitionInfo {
   std::int32_t leader = -1;
   std::int32_t leader_epoch = -1;
+  bool is_nearby = false;  // The leader is in the client's rack.
 };
 struct TopicInfo {
   std::string name;
@@ -104,6 +106,10 @@ class Client {
     std::shared_ptr<KnownBrokers> known_brokers;  // It is optional.
     // If this is true, credentials that one bootstrap server refuses are not tried at the others.
     bool accepts_first_refusal = false;
+    // Returns client.rack, which may be empty or change. It is optional.
+    std::function<std::string()> rack;
+    // Records without a key prefer partitions whose leader is in that rack (KIP-1123).
+    bool partitions_by_rack = false;
   };
   // `executor` and `net` outlive the client.
   Client(io::Executor& executor, io::Net& net, base::Random random, Options options);
@@ -189,6 +195,8 @@ class Client {
         (left - std::min(left / 4, std::chrono::milliseconds(1000))).count());
   }
   const Options& options() const { return options_; }
+  std::string rack() const { return options_.rack ? options_.rack() : std::string(); }
+  ReadReplicas& read_replicas() { return read_replicas_; }
   base::Random& random() { return random_; }
   bool has_ever_connected() const { return has_ever_connected_; }
   void notify(Notice::Kind kind, std::string subject) const;
@@ -227,6 +235,7 @@ class Client {
   std::map<std::pair<Lane, std::int32_t>, std::shared_ptr<Connection>> connections_;
   std::map<std::int32_t, io::Address> brokers_;
   std::optional<std::int32_t> controller_;
+  ReadReplicas read_replicas_;
   std::map<std::pair<Target::Kind, std::string>, std::int32_t> coordinators_;
   std::map<std::uint64_t, std::shared_ptr<Signal>> waits_;
   std::uint64_t last_wait_ = 0;

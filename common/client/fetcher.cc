@@ -1,7 +1,6 @@
 #include "common/client/fetcher.h"
 
 #include <algorithm>
-#include <set>
 
 #include "common/client/batch_walk.h"
 #include "common/client/limits.h"
@@ -183,69 +182,6 @@ io::Task<Try<void>> Fetcher::refresh(base::Instant until) {
   co_return Try<void>();
 }
 
-io::Task<Try<void>> Fetcher::send_all(base::Instant until) {
-  std::set<std::int32_t> leaders;
-  for (const auto& [name, topic] : topics_) {
-    for (const Partition& partition : topic.partitions) {
-      if (partition.is_done) continue;
-      const std::int32_t leader = topic.info.leader_of(partition.index);
-      if (leader >= 0) {
-        if (!pending_.contains(leader)) leaders.insert(leader);
-        continue;
-      }
-      auto tolerated = tolerate(
-          refusal(partition_name(name, partition.index), wire::ErrorCode::kLeaderNotAvailable));
-      if (!tolerated) co_return tolerated;
-    }
-  }
-  for (const std::int32_t leader : leaders) {
-    const auto connection =
-        co_await client_.connect(Target::broker_id(leader), client_.deadline(), Lane::kFetch);
-    if (!connection) {
-      if (auto tolerated = tolerate(connection.error()); !tolerated) co_return tolerated;
-      continue;
-    }
-    Exchange::Options how{.signal = signal_};
-    if (options_.response_timeout)
-      how.deadline = client_.now() + options_.long_poll + *options_.response_timeout;
-    const FetchCall call = call_for(leader, until);
-    pending_[leader] = {.exchange = Exchange::start(*connection, call.request, call.versions, how),
-                        .assignment = assignment_};
-  }
-  ++turn_;
-  co_return Try<void>();
-}
-
-FetchCall Fetcher::call_for(std::int32_t leader, base::Instant until) const {
-  using std::chrono::milliseconds;
-  const auto left = std::chrono::ceil<milliseconds>(until - client_.now());
-  FetchCall call;
-  wire::FetchRequest& request = call.request;
-  request.max_wait_ms =
-      static_cast<std::int32_t>(std::clamp(left, milliseconds(0), options_.long_poll).count());
-  request.min_bytes = 1;
-  request.max_bytes = options_.bytes_max;
-  request.isolation_level = options_.read_committed ? 1 : 0;
-  for (const auto& [name, topic] : topics_) {
-    for (const Partition& partition : topic.partitions) {
-      if (partition.is_done || topic.info.leader_of(partition.index) != leader) continue;
-      call.add(name, topic.info.id,
-               {.partition = partition.index,
-                .fetch_offset = partition.range.next,
-                .last_fetched_epoch = partition.range.leader_epoch,
-                .partition_max_bytes = kFetchPartitionBytesMax});
-    }
-  }
-  // The broker fills the response from the front, so topics and partitions take turns there.
-  const auto rotate = [](auto& items, std::size_t turn) {
-    if (items.empty()) return;
-    std::ranges::rotate(items, items.begin() + static_cast<std::ptrdiff_t>(turn % items.size()));
-  };
-  rotate(request.topics, turn_);
-  for (auto& topic : request.topics) rotate(topic.partitions, turn_ / request.topics.size());
-  return call;
-}
-
 // --- reading
 
 Try<bool> Fetcher::read(const Sink& sink) {
@@ -262,12 +198,12 @@ Try<bool> Fetcher::read(const Sink& sink) {
   return reading.has_advanced;
 }
 
-Try<void> Fetcher::read_response(std::int32_t leader, const Pending& pending, Reading& reading) {
+Try<void> Fetcher::read_response(std::int32_t broker, const Pending& pending, Reading& reading) {
   const auto reply = pending.exchange->take<wire::FetchResponse>();
-  if (!reply) return tolerate(reply.error());
+  if (!reply) return tolerate_at(broker, reply.error());
   if (pending.assignment != assignment_) return {};
   if (reply->body.error_code != wire::ErrorCode::kNone)
-    return tolerate(refusal("broker " + std::to_string(leader), reply->body.error_code));
+    return tolerate_at(broker, refusal("broker " + std::to_string(broker), reply->body.error_code));
   bool is_healthy = true;
   for (const auto& answered : reply->body.responses) {
     Topic* topic = find_topic(answered);
@@ -276,6 +212,7 @@ Try<void> Fetcher::read_response(std::int32_t leader, const Pending& pending, Re
       const auto partition =
           std::ranges::find(topic->partitions, data.partition_index, &Partition::index);
       if (partition == topic->partitions.end() || partition->is_done) continue;
+      if (!accept(broker, pending, *topic, *partition, data, reply->body)) continue;
       is_healthy = is_healthy && data.error_code == wire::ErrorCode::kNone;
       Try<void> good;
       if (is_out_of_range(data, partition->range.next)) {
@@ -354,7 +291,8 @@ Try<void> Fetcher::read_records(const Topic& topic, Partition& partition,
     range.next = walked->next;
   }
   if (range.end && range.next >= *range.end) partition.is_done = true;
-  // A new leader's high watermark may only lag. ListOffsets is not answered until it has caught up.
+  // The high watermark of a follower or a new leader may only lag. ListOffsets goes to the leader,
+  // which does not answer until it has caught up.
   if (range.end && !partition.is_done && data.high_watermark < *range.end)
     partition.needs_bounds = true;
   return {};

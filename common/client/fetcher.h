@@ -1,5 +1,6 @@
-// Reads a set of partitions from their leaders, with one long poll to each leader at a time. One
-// task uses it, and calls wait() and read() in turn.
+// Reads a set of partitions, with one long poll to each broker at a time. It reads from the
+// leaders, or from the followers that they choose for the client's rack. Only leaders are believed
+// about the bounds of a log. One task uses it, and calls wait() and read() in turn.
 #pragma once
 
 #include <chrono>
@@ -74,6 +75,7 @@ class Fetcher {
     Range range;
     // A record of a later leader epoch has replaced one of a range with an end. -1 allows any.
     std::optional<std::int32_t> end_epoch;
+    std::int32_t source = -1;  // The next request goes to this broker.
     bool is_done = false;
     bool is_confirmed = false;  // A leader has accepted the range's start.
     bool needs_bounds = false;  // The next wait() compares the range with the log.
@@ -85,6 +87,8 @@ class Fetcher {
   struct Pending {
     std::shared_ptr<Exchange> exchange;
     std::uint64_t assignment = 0;  // It tells whether clear() was called since the request.
+    bool has_rack = false;
+    Positions followed;  // The broker was asked for these offsets as a follower.
   };
   // The state of one call of read().
   struct Reading {
@@ -98,20 +102,28 @@ class Fetcher {
   io::Task<Try<void>> reset_position(Topic* topic, Partition* partition);
   io::Task<Try<void>> refresh(base::Instant until);
   io::Task<Try<void>> send_all(base::Instant until);
-  FetchCall call_for(std::int32_t leader, base::Instant until) const;
-  Try<void> read_response(std::int32_t leader, const Pending& pending, Reading& reading);
+  FetchCall call_for(std::int32_t broker, base::Instant until) const;
+  void send(std::int32_t broker, const std::shared_ptr<Connection>& connection,
+            base::Instant until);
+  Try<void> read_response(std::int32_t broker, const Pending& pending, Reading& reading);
+  // Returns false if the partition must be fetched again, from another replica.
+  bool accept(std::int32_t broker, const Pending& pending, const Topic& topic,
+              const Partition& partition, const FetchAnswer& data,
+              const wire::FetchResponse& response);
   Try<void> read_records(const Topic& topic, Partition& partition,
                          const wire::FetchResponse::PartitionData& data, Reading& reading) const;
   Topic* find_topic(const wire::FetchResponse::FetchableTopicResponse& answered);
   // Returns the error if it ends the reading. Otherwise the next wait() refreshes the metadata.
   Try<void> tolerate(Error error);
+  // Does the same for an error of a whole broker, but that of a follower never ends the reading.
+  Try<void> tolerate_at(std::int32_t broker, Error error);
 
   Client& client_;
   const Options options_;
   const Warn warn_;
   const std::shared_ptr<Signal> signal_ = std::make_shared<Signal>();
   std::map<std::string, Topic> topics_;
-  std::map<std::int32_t, Pending> pending_;  // The key is the leader.
+  std::map<std::int32_t, Pending> pending_;  // The key is the broker.
   std::uint64_t assignment_ = 0;
   std::size_t turn_ = 0;
   bool is_stale_ = false;

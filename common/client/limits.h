@@ -37,6 +37,19 @@ inline constexpr std::size_t kPendingBytesMax = 4 << 20;
 // A fetch asks for at most so many bytes in all, and so many of each partition.
 inline constexpr std::int32_t kFetchBytesMax = 50 << 20;
 inline constexpr std::int32_t kFetchPartitionBytesMax = 1 << 20;
+// A client asks the leader again which replica it is to read from after this time, as Java's does.
+inline constexpr std::chrono::minutes kFollowerAgeMax{5};
+// It asks earlier if the follower sends no records, because one that is cut off from its leader
+// looks like one of an idle partition.
+inline constexpr std::chrono::seconds kFollowerIdleMax{15};
+// A follower that stays silent for so long after a long poll has failed.
+inline constexpr std::chrono::seconds kFollowerSilenceMax{5};
+// The client reads from the leader for so long after a follower was behind or gave an error, and
+// after one has failed. The second pause is long, because each attempt can stall the reader.
+inline constexpr std::chrono::seconds kLaggingFollowerPause{5};
+inline constexpr std::chrono::seconds kFailedFollowerPause{60};
+// A client that knows the followers of so many partitions forgets them, and asks the leaders again.
+inline constexpr std::size_t kFollowedPartitionsMax = 100'000;
 // A batch whose records decompress to more than this cannot be read. The value is far above what
 // brokers accept by default, and far below the memory of a machine.
 inline constexpr std::size_t kDecompressedBytesMax = 256 << 20;

@@ -1,4 +1,6 @@
 // What a Client learns about the cluster: its brokers, topics and coordinators.
+#include <set>
+
 #include "common/client/client.h"
 #include "common/wire/msg/find_coordinator_request.h"
 #include "common/wire/msg/find_coordinator_response.h"
@@ -10,7 +12,8 @@ namespace {
 // A broker that creates topics on demand first answers that the topic is unknown.
 constexpr std::chrono::milliseconds kTopicCreationTimeout{3000};
 
-Try<TopicInfo> topic_in(const wire::MetadataResponse& response, const std::string& name) {
+Try<TopicInfo> topic_in(const wire::MetadataResponse& response, const std::string& name,
+                        const std::string& rack) {
   const std::string subject = "topic " + name;
   if (response.topics.size() != 1)
     return std::unexpected(Error{.what = subject + " is missing from the broker's response"});
@@ -19,6 +22,10 @@ Try<TopicInfo> topic_in(const wire::MetadataResponse& response, const std::strin
     return std::unexpected(refusal(subject, found.error_code));
   TopicInfo topic{.name = name, .id = found.topic_id};
   topic.partitions.resize(found.partitions.size());
+  std::set<std::int32_t> nearby;
+  for (const auto& broker : response.brokers) {
+    if (!rack.empty() && broker.rack == rack) nearby.insert(broker.node_id);
+  }
   bool has_leader = false;
   for (const auto& partition : found.partitions) {
     const auto index = static_cast<std::size_t>(partition.partition_index);
@@ -27,7 +34,8 @@ Try<TopicInfo> topic_in(const wire::MetadataResponse& response, const std::strin
           Error{.what = subject + ": partitions are missing from the broker's response"});
     }
     topic.partitions[index] = {.leader = partition.leader_id,
-                               .leader_epoch = partition.leader_epoch};
+                               .leader_epoch = partition.leader_epoch,
+                               .is_nearby = nearby.contains(partition.leader_id)};
     has_leader = has_leader || partition.leader_id >= 0;
   }
   if (!has_leader) return std::unexpected(refusal(subject, wire::ErrorCode::kLeaderNotAvailable));
@@ -87,7 +95,7 @@ io::Task<Try<TopicInfo>> Client::try_topic(std::string name, bool create_missing
   const auto response =
       co_await try_metadata(std::vector<std::string>(1, name), create_missing, until);
   if (!response) co_return std::unexpected(response.error());
-  co_return topic_in(*response, name);
+  co_return topic_in(*response, name, rack());
 }
 
 io::Task<Try<io::Address>> Client::address_of(std::int32_t id, base::Instant until) {

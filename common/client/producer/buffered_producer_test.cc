@@ -1,5 +1,7 @@
 #include "common/client/producer/buffered_producer.h"
 
+#include <set>
+
 #include "common/client/test_cluster.h"
 #include "common/record/batch_view.h"
 #include "common/wire/msg/init_producer_id_request.h"
@@ -219,6 +221,33 @@ TEST_F(BufferedProducerTest, WaitsForUnsentBytesWithoutAcks) {
   EXPECT_TRUE(flushed->has_value() && flushed->value());
   EXPECT_EQ(delivered, (Indexes{0, 1}));
   EXPECT_EQ(appended, (Batches{{-1, 1}, {-1, 1}}));
+}
+
+// Goal: records without a key go to all partitions in the client's rack, and to the others only if
+// it has no leader or the option is off. Method: broker 2 leads partitions 1 and 2 of four.
+TEST_F(BufferedProducerTest, PrefersLeadersInItsRack) {
+  one.serve<wire::MetadataRequest>([](const auto&) {
+    wire::MetadataResponse response{.topics = {{.name = "t"}}};
+    response.brokers = {{.node_id = 1, .host = "one", .port = 9092, .rack = "a"},
+                        {.node_id = 2, .host = "two", .port = 9092, .rack = "b"}};
+    for (std::int32_t i = 0; i < 4; ++i)
+      response.topics[0].partitions.push_back(
+          {.partition_index = i, .leader_id = i % 3 == 0 ? 1 : 2});
+    return response;
+  });
+  const auto chosen = [&](const std::string& rack, bool is_aware) {
+    options.rack = [rack] { return rack; };
+    options.partitions_by_rack = is_aware;
+    Client client(executor, *net, base::Random(1), options);
+    const auto info = std::make_shared<const TopicInfo>(run(client.topic("t")).value());
+    std::set<std::int32_t> partitions;
+    for (int i = 0; i < 50; ++i) partitions.insert(Producer(client, {}).sticky_partition(info));
+    client.shut_down();
+    return partitions;
+  };
+  EXPECT_EQ(chosen("b", true), (std::set{1, 2}));
+  EXPECT_EQ(chosen("c", true), (std::set{0, 1, 2, 3}));
+  EXPECT_EQ(chosen("b", false), (std::set{0, 1, 2, 3}));
 }
 
 }  // namespace

@@ -196,6 +196,12 @@ std::int32_t Producer::sticky_partition(Topic& topic) {
   };
   if (topic.sticky && is_healthy(*topic.sticky)) return *topic.sticky;
   const std::size_t count = topic.info->partitions.size();
+  std::vector<std::int32_t> nearby;
+  for (std::size_t i = 0; client_.options().partitions_by_rack && i < count; ++i) {
+    const auto index = static_cast<std::int32_t>(i);
+    if (topic.info->partitions[i].is_nearby && is_healthy(index)) nearby.push_back(index);
+  }
+  if (!nearby.empty()) return topic.sticky.emplace(nearby[client_.random().below(nearby.size())]);
   const std::size_t start = client_.random().below(count);
   for (std::size_t step = 0; step < count; ++step) {
     topic.sticky = static_cast<std::int32_t>((start + step) % count);
