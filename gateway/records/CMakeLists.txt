@@ -20,6 +20,7 @@ moldau_library(gateway_records
     formats/internal_record.cc formats/part_format.cc ${embedded} ${internal_types}
   DEPS base_version gateway_api text)
 moldau_test(gateway_records_test
-  SOURCES cursor_test.cc gate_test.cc page_test.cc produce_request_test.cc read_query_test.cc record_filter_test.cc
+  SOURCES cursor_test.cc fetch_test.cc gate_test.cc page_test.cc produce_request_test.cc read_query_test.cc
+    record_filter_test.cc
     produce_test.cc records_api_test.cc scan_test.cc schema_codec_test.cc formats/part_format_test.cc
   DEPS gateway_records sim_world)

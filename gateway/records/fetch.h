@@ -49,6 +49,12 @@ struct Fetched {
 io::Task<std::vector<Fetched>> fetch(client::Client& kafka, std::int32_t leader,
                                      const std::vector<FetchAsk>& asks, FetchOptions options);
 
+// Does the same for offsets at which the leader is known to have records, and reads them from the
+// replicas in the client's rack where it can. The ends in the results can lag behind the leader's.
+io::Task<std::vector<Fetched>> fetch_nearby(client::Client& kafka, std::int32_t leader,
+                                            const std::vector<FetchAsk>& asks,
+                                            FetchOptions options);
+
 // Says that a quota throttles the caller for so long. failure_of() turns it into 429.
 client::Error throttled_error(base::Duration span);
 

@@ -59,6 +59,9 @@ inline constexpr std::chrono::seconds kLongPollMax{60};
 inline constexpr std::chrono::seconds kSearchTime{2};
 // A partition that fails for this long is reported as unavailable, and the others are returned.
 inline constexpr std::chrono::seconds kPartitionTimeout{2};
+// A follower learns the high watermark later than the gateway does. It gets this much time to show
+// the records, and then the leader is asked for them.
+inline constexpr std::chrono::milliseconds kFollowerWait{250};
 // A page that has nothing to return waits so long for the end of a quota's throttling. It gets 429
 // if that takes longer.
 inline constexpr std::chrono::seconds kQuotaWaitMax{30};

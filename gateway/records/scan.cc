@@ -162,9 +162,9 @@ class Scan {
                       .offset = each->next,
                       .size_max = static_cast<std::int32_t>(each->fetch_size)});
     }
-    const auto results =
-        co_await fetch(kafka_, leader, asks,
-                       {.size_max = kScanFetchSizeMax, .read_committed = query_.read_committed});
+    const auto results = co_await fetch_nearby(
+        kafka_, leader, asks,
+        {.size_max = kScanFetchSizeMax, .read_committed = query_.read_committed});
     if (const auto until = results.front().throttled_until) {
       throttled_until_ = std::min(*until, throttled_until_.value_or(*until));
       call_.caller->state<QuotaState>().serial_until = *until + kQuotaWaitMax;

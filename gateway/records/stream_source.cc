@@ -70,9 +70,9 @@ io::Task<client::Try<std::shared_ptr<const Chunk>>> StreamSource::load(const Cur
   const Gate::Pass of_gateway = co_await reading_.stream_fetches.enter(kafka, until, share);
   if (of_gateway == nullptr) co_return nullptr;
   const std::vector<FetchAsk> asks = asks_from(cursor, partition);
-  const auto results =
-      co_await fetch(kafka, topic_.info->leader_of(asks.front().partition), asks,
-                     {.size_max = kStreamFetchSizeMax, .read_committed = query_.read_committed});
+  const auto results = co_await fetch_nearby(
+      kafka, topic_.info->leader_of(asks.front().partition), asks,
+      {.size_max = kStreamFetchSizeMax, .read_committed = query_.read_committed});
   throttled_until_ = results.front().throttled_until;
   if (const auto& error = results.front().error) co_return std::unexpected(*error);
   std::shared_ptr<const Chunk> first;

@@ -1,7 +1,9 @@
 #include "gateway/shell/gateway_config.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
+#include <memory>
 
 #include "common/auth/jaas.h"
 #include "common/base/suggest.h"
@@ -25,6 +27,8 @@ constexpr std::pair<std::string_view, std::string_view> kDefaults[] = {
     {"bootstrap.servers", "127.0.0.1:9092"},
     {"caller.sasl.mechanism", ""},
     {"client.id", "moldau-gateway"},
+    {"client.rack", ""},
+    {"client.rack.file", ""},
     {"console.charts.interval.ms", "30000"},
     {"console.cluster.color", ""},
     {"console.cluster.name", ""},
@@ -50,6 +54,7 @@ constexpr std::pair<std::string_view, std::string_view> kDefaults[] = {
     {"oidc.redirect.url", ""},
     {"oidc.scopes", "openid profile email offline_access"},
     {"oidc.token", "access"},
+    {"partitioner.rack.aware", "false"},
     {"read.only", "false"},
     {"request.timeout.ms", "30000"},
     {"sasl.jaas.config", "Module required;"},
@@ -70,6 +75,8 @@ constexpr std::pair<std::string_view, std::string_view> kDefaults[] = {
 };
 // A shorter secret could be guessed from a cookie.
 constexpr std::size_t kSessionSecretSizeMin = 16;
+// The file with the rack is read again after this time.
+constexpr std::chrono::seconds kRackFileAgeMax{1};
 
 std::string variable_of(std::string_view key) {
   std::string name = "MOLDAU_GATEWAY_" + base::to_upper(std::string(key));
@@ -137,6 +144,28 @@ client::Credentials read_own_identity(ValueReader& in) {
   if (own.user.empty())
     in.refuse("sasl.username", "the gateway needs a user of its own for the topic of the schemas");
   return own;
+}
+
+// The operator fills the file only once the Pod has a Node, which can be after the gateway's start.
+void read_rack(ValueReader& in, client::Client::Options& to) {
+  to.partitions_by_rack = in.flag("partitioner.rack.aware");
+  if (in.has("client.rack")) {
+    to.rack = [rack = std::string(base::trim(in.text("client.rack")))] { return rack; };
+  } else if (in.has("client.rack.file")) {
+    const std::string file = in.text("client.rack.file");
+    if (const auto text = host::read_small_file(file); !text)
+      in.refuse("client.rack.file", text.error());
+    using Clock = std::chrono::steady_clock;
+    const auto known = std::make_shared<std::pair<Clock::time_point, std::string>>();
+    to.rack = [file, known] {
+      auto& [expires_at, rack] = *known;
+      if (const auto now = Clock::now(); now >= expires_at) {
+        expires_at = now + kRackFileAgeMax;
+        rack = host::read_secret(file).value_or("");
+      }
+      return rack;
+    };
+  }
 }
 
 void read_brokers(ValueReader& in, GatewayConfig& to) {
@@ -260,6 +289,7 @@ std::expected<GatewayConfig, std::string> parse_config(const ConfigValues& value
   GatewayConfig config;
   read_listener(in, config);
   read_brokers(in, config);
+  read_rack(in, config.gateway.callers.client);
   read_features(in, config);
   read_path_prefix(in, config.gateway.settings);
   read_cluster_label(in, config.gateway.settings);

@@ -15,6 +15,17 @@ TEST(GatewayConfig, ServesOnlyLoopbackByDefault) {
   EXPECT_FALSE(config.gateway.callers.client.connection.credentials);
 }
 
+// Goal: client.rack wins over the file, which must exist but may be empty.
+TEST(GatewayConfig, ReadsTheRack) {
+  const auto rack_with = [](const ConfigValues& values) {
+    return parse_config(values).value().gateway.callers.client.rack();
+  };
+  EXPECT_EQ(rack_with({{"client.rack", "a"}, {"client.rack.file", "/missing"}}), "a");
+  EXPECT_EQ(rack_with({{"client.rack.file", "/dev/null"}}), "");
+  EXPECT_THAT(parse_config({{"client.rack.file", "/missing"}}).error(),
+              testing::StartsWith("client.rack.file: "));
+}
+
 TEST(GatewayConfig, ReadsAJavaClientsCredentials) {
   const GatewayConfig config =
       parse_config({{"security.protocol", "sasl_ssl"},
