@@ -78,7 +78,9 @@ Cluster::Cluster(Options options)
           client::Client::Options{.bootstrap = std::move(options.bootstrap),
                                   .timeout = options.timeout,
                                   .connection = connection_options(security_),
-                                  .notify = print_notice})) {}
+                                  .notify = print_notice,
+                                  .rack = [rack = std::move(options.rack)] { return rack; },
+                                  .partitions_by_rack = options.partitions_by_rack})) {}
 
 Cluster::~Cluster() {
   host::Reactor& reactor = loop_->reactor();

@@ -60,6 +60,8 @@ class Cluster {
     std::vector<Address> bootstrap;
     std::chrono::milliseconds timeout{30'000};  // It limits one operation, including its retries.
     Security security;
+    std::string rack;
+    bool partitions_by_rack = false;
   };
   explicit Cluster(Options options);
   ~Cluster();

@@ -18,6 +18,7 @@
 #include "cli/command/security/profile.h"
 #include "cli/text/aliases.h"
 #include "cli/text/shared.h"
+#include "common/base/text.h"
 #include "common/cli/table.h"
 
 namespace cli {
@@ -29,6 +30,14 @@ constexpr const char* kCommonGroup = "Common options";
 std::string environment(const char* name, const char* otherwise) {
   const char* value = std::getenv(name);
   return value && *value ? value : otherwise;
+}
+
+bool flag_in(const Properties& profile, const std::string& key) {
+  const auto found = profile.find(key);
+  const std::string value = found == profile.end() ? "" : base::to_lower(found->second);
+  if (!value.empty() && value != "true" && value != "false")
+    throw usage_failure(fmt::format("{} is {}, which is neither true nor false", key, value));
+  return value == "true";
 }
 
 }  // namespace
@@ -101,7 +110,12 @@ Cluster& Context::cluster() {
   if (!profile["client.id"].empty()) security.client_id = profile["client.id"];
   if (client_id_) security.client_id = *client_id_;
   cluster_ = std::make_unique<Cluster>(Cluster::Options{
-      .bootstrap = std::move(*addresses), .timeout = *timeout, .security = std::move(security)});
+      .bootstrap = std::move(*addresses),
+      .timeout = *timeout,
+      .security = std::move(security),
+      .rack = profile.contains("client.rack") ? profile["client.rack"]
+                                              : environment("MOLDAU_CLIENT_RACK", ""),
+      .partitions_by_rack = flag_in(profile, "partitioner.rack.aware")});
   return *cluster_;
 }
 

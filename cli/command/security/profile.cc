@@ -27,7 +27,7 @@ Value or_usage_failure(std::expected<Value, config::ClientPropertyError> result)
 }
 
 void check_key(const std::string& key, const std::string& where) {
-  if (key == "client.id") return;
+  if (key == "client.id" || key == "client.rack" || key == "partitioner.rack.aware") return;
   const auto known = config::check_client_key(key, where != "-X");
   if (known) return;
   const auto& [what, hint] = known.error();
@@ -252,6 +252,7 @@ void add_profile_commands(CLI::App& root, Context& context) {
 
 The password comes from sasl.password.file, MOLDAU_PASSWORD, sasl.password or the terminal.
 The schema registry is at schema.registry.url.
+With client.rack or MOLDAU_CLIENT_RACK, records are read from replicas in that rack.
 For OAuth, set sasl.token.file. For mutual TLS, set ssl.keystore.location (PEM, PKCS12, JKS or a directory).
 --profile also takes the properties file of a Java or librdkafka client.)");
   add_create_profile(*profile, context);
