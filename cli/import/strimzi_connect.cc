@@ -29,7 +29,7 @@ constexpr SkipReason kNeedlessConnectFields[] = {
     {"spec.readinessProbe", "the operator sets the probes"},
     {"spec.logging", "mount a Log4j configuration, and name it in spec.jvmOptions"},
     {"spec.metricsConfig", "the operator exports the states of connectors and tasks"},
-    {"spec.rack", "set consumer.client.rack in spec.config if all workers are in one zone"},
+    {"spec.rack", "the workers get their rack through spec.rack of the Cluster"},
     {"template.serviceAccount",
      "create a ServiceAccount, and name it in spec.template.pod.serviceAccountName"},
     {"spec.listOffsets", "the Connector's status lists the offsets"},

@@ -106,7 +106,7 @@ io::Task<Actor::Result> Actor::act(Action action, JsonPtr resource,
     co_return co_await apply(std::move(*each), resource);
   if (auto* each = std::get_if<WriteSecret>(&action)) co_return co_await write(std::move(*each));
   if (auto* each = std::get_if<AnnotatePod>(&action))
-    co_return co_await annotate(each->pod, each->annotations);
+    co_return co_await annotate(each->pod, each->annotations, each->uid);
   if (auto* each = std::get_if<AnnotateVolume>(&action))
     co_return co_await annotate(each->volume, each->annotations);
   if (auto* each = std::get_if<DeleteObject>(&action)) {
@@ -196,18 +196,19 @@ io::Task<Actor::Result> Actor::write(WriteSecret action) {
   co_return Step::kDone;
 }
 
-io::Task<Actor::Result> Actor::annotate(ObjectName object, Json annotations) {
+io::Task<Actor::Result> Actor::annotate(ObjectName object, Json annotations, std::string uid) {
   const Kind& pods = caches_.workers.find(object.name_space, object.name) ? kWorkerPods : kPods;
   const Kind& kind = object.kind == kPods.name ? pods : *kind_named(object.kind);
   const JsonPtr seen = caches_.of(kind)->find(object.name_space, object.name);
-  if (!seen) co_return Step::kNothing;
+  if (uid.empty() && !seen) co_return Step::kNothing;
+  if (uid.empty()) uid = meta_uid(*seen);
   ApiCall request{Verb::kMergePatch, &kind, object.name_space, object.name};
-  request.body["metadata"] = {{"uid", meta_uid(*seen)}, {"annotations", std::move(annotations)}};
+  request.body["metadata"] = {{"uid", std::move(uid)}, {"annotations", std::move(annotations)}};
   auto after = co_await call(seams_.api, std::move(request));
   if (!after && after.error().is_not_found()) co_return Step::kNothing;
   if (!after) co_return std::unexpected(after.error().to_string());
   ++stats_.applied;
-  remember(kind, std::move(*after));
+  if (seen) remember(kind, std::move(*after));
   co_return Step::kDone;
 }
 

@@ -69,7 +69,7 @@ class Actor {
                        std::shared_ptr<const HttpPeer> peer);
   io::Task<Result> apply(ApplyObject action, JsonPtr resource);
   io::Task<Result> write(WriteSecret action);
-  io::Task<Result> annotate(ObjectName object, Json annotations);
+  io::Task<Result> annotate(ObjectName object, Json annotations, std::string uid = {});
   io::Task<Result> remove(DeleteObject action);
   io::Task<Result> patch_status(PatchStatus action, JsonPtr resource);
   io::Task<Result> patch_finalizers(PatchFinalizers action, JsonPtr resource);

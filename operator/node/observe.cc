@@ -8,6 +8,7 @@
 #include "operator/plan/labels.h"
 #include "operator/plan/names.h"
 #include "operator/plan/ownership.h"
+#include "operator/plan/render/client_rack.h"
 
 namespace kube {
 
@@ -85,12 +86,28 @@ io::Task<void> Observer::look_up(ClusterHave& have) {
         co_await (wanted.uncached_secrets.contains(each) ? secrets_.read_now(ns, each)
                                                          : secrets_.read(ns, each));
   if (!wanted.gateway_pods) co_return;
-  // The Pods only explain a delay, so an error is ignored.
+  // The gateway runs without a rack, and otherwise the Pods only explain a delay. So an error is
+  // ignored.
   ApiCall request{.verb = Verb::kList, .kind = &kPods, .ns = ns};
   request.label_selector = std::string(label::kGateway) + "=" + meta_name(have.resource);
   const auto pods = co_await call(api_, std::move(request));
   if (!pods) co_return;
   for (const Json& each : list_at(*pods, {"items"})) have.gateway_pods.push_back(each);
+  auto racks = co_await node_racks(wanted.rack_label, have.gateway_pods);
+  have.node_racks.merge(racks);
+}
+
+io::Task<std::map<std::string, std::string>> Observer::node_racks(std::string label,
+                                                                  std::vector<Json> pods) {
+  ClusterLookups wanted{.rack_label = std::move(label)};
+  for (const Json& each : pods) {
+    if (!wanted.rack_label.empty() && mounts_rack(each))
+      wanted.nodes.insert(text_at(each, {"spec", "nodeName"}));
+  }
+  wanted.nodes.erase("");
+  ClusterHave found;
+  co_await machines_.look_up(std::move(wanted), found);
+  co_return std::move(found.node_racks);
 }
 
 io::Task<Observer::ClusterView> Observer::cluster(JsonPtr resource, ClusterHave have) {

@@ -43,6 +43,10 @@ class Observer {
   std::shared_ptr<Control> control(const std::string& ns, const std::string& cluster);
   std::string why_no_control(const std::string& ns, const std::string& cluster) const;
 
+  // Returns the value of `label` for each Node of those Pods that need their rack.
+  io::Task<std::map<std::string, std::string>> node_racks(std::string label,
+                                                          std::vector<Json> pods);
+
   // A Pod of that cluster changed: its controllers may answer elsewhere.
   void pods_changed(const std::string& ns, const std::string& cluster);
   void forget(const std::string& ns, const std::string& cluster);

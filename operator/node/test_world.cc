@@ -73,7 +73,7 @@ void TestNodes::tend(const Json& pod) {
   const bool ready = mine.since + start_time <= world_.now();
   if (is_pod_ready(pod) || (!ready && text_at(pod, {"status", "phase"}) == "Running")) return;
   server_.change(kPods, ns, name, [&](Json& object) {
-    object["spec"]["nodeName"] = "node-1";
+    object["spec"].emplace("nodeName", "node-1");
     Json& status = object["status"];
     status["phase"] = "Running";
     if (!status.contains("podIP")) status["podIP"] = "10.0.0." + std::to_string(++last_ip_);
@@ -88,7 +88,7 @@ void TestNodes::judge() {
   std::set<std::string> ready;
   for (const Json* each : server_.view(kPods)) {
     const Json& pod = *each;
-    if (!meta_label(pod, label::kConnect).empty()) continue;
+    if (meta_label(pod, label::kCluster).empty()) continue;
     const std::string cluster = meta_namespace(pod) + "/" + meta_label(pod, label::kCluster);
     auto& [controllers, brokers] = up[cluster];
     if (!is_pod_ready(pod) || is_being_deleted(pod)) continue;

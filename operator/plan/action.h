@@ -67,6 +67,7 @@ struct WriteSecret {
 struct AnnotatePod {
   ObjectName pod;
   Json annotations;
+  std::string uid;  // Without it, the Pod must be one that the operator watches.
   friend bool operator==(const AnnotatePod&, const AnnotatePod&) = default;
 };
 // The same for a node's volume. These annotations are not lost when an earlier release applies the

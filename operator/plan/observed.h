@@ -160,8 +160,9 @@ struct ClusterHave {
   // and the operator may not list those in `denied_kinds`.
   std::set<std::string> unlisted_kinds;
   std::set<std::string> denied_kinds;
-  std::vector<Json> gateway_pods;  // They are read only while the gateway's rollout is incomplete.
-  bool has_connects = false;       // Their workers are admitted by the NetworkPolicies.
+  // They are read only while the gateway's rollout is incomplete, or if they need their rack.
+  std::vector<Json> gateway_pods;
+  bool has_connects = false;                 // Their workers are admitted by the NetworkPolicies.
   std::set<std::string> connect_namespaces;  // So are the workers in these other namespaces.
   std::vector<Failure> failures;
   // The API server's answers to ClusterQuestions.

@@ -203,7 +203,9 @@ Json spec() {
        {"brokerPools", broker_pools()},
        {"controllers", controllers()},
        {"rack",
-        object("Enables rack awareness: replicas are spread over racks or zones.",
+        object("Enables rack awareness: replicas are spread over racks or zones. In a new Cluster, "
+               "consumers with client.rack also read from a replica in their rack, unless config "
+               "sets replica.selector.class.",
                {{"topologyKey", text("The Kubernetes Node label whose value becomes broker.rack.",
                                      {{"minLength", 1}, {"maxLength", 317}})}},
                {"topologyKey"})},

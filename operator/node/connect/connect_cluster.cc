@@ -17,7 +17,11 @@ void add_cluster_in_force(const Caches& caches, const Json& cluster, ConnectHave
   SpecInForce in_force = spec_in_force(cluster, saved.get());
   have.cluster_spec = std::move(in_force.spec);
   have.cluster_fields = std::move(in_force.fields);
-  if (saved) have.security_phase = SavedState::read(*saved).phase;
+  if (!saved) return;
+  const SavedState state = SavedState::read(*saved);
+  have.security_phase = state.phase;
+  if (have.cluster_spec)
+    have.cluster_spec = with_default_configs(std::move(*have.cluster_spec), state);
 }
 
 }  // namespace

@@ -122,5 +122,31 @@ TEST_F(Connects, WaitForTheirPermissions) {
   start_worker("cdc");
 }
 
+// Goal: the Pods of the gateway and of workers get the rack of their Node, if it has one.
+TEST_F(Connects, PodsGetTheRackOfTheirNode) {
+  apply_cluster("zones", Json::parse(R"({"rack": {"topologyKey": "zone"}, "gateway": {},
+                                         "brokers": {"replicas": 1}, "controllers": {"replicas": 1}})"));
+  server.create(kNodes, {{"metadata", {{"name", "node-1"}, {"labels", {{"zone", "a"}}}}}});
+  server.create(kNodes, {{"metadata", {{"name", "bare"}}}});
+  apply_connect("cdc", R"({"clusterRef": {"name": "zones"}})");
+  install();
+  for (const std::string name : {"zones-gateway", "cdc-connect"}) {
+    ASSERT_TRUE(until([&] { return server.find(kDeployments, "n", name) != nullptr; })) << name;
+    for (const char* node : {"bare", "node-1"}) {
+      Json pod = object_at(*server.find(kDeployments, "n", name), {"spec", "template"});
+      pod["metadata"].update({{"name", name + "-" + node}, {"namespace", "n"}});
+      pod["spec"]["nodeName"] = node;
+      server.create(kPods, std::move(pod));
+    }
+    server.change(kDeployments, "n", name, [](Json& object) { object["status"]["replicas"] = 2; });
+    const auto rack_on = [&](const char* node) {
+      return text_at(*server.find(kPods, "n", name + "-" + node),
+                     {"metadata", "annotations", "moldau.dev/rack"});
+    };
+    EXPECT_TRUE(until([&] { return rack_on("node-1") == "a"; })) << name;
+    EXPECT_EQ(rack_on("bare"), "");
+  }
+}
+
 }  // namespace
 }  // namespace kube

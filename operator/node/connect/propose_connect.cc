@@ -167,6 +167,9 @@ io::Task<Proposal> propose_connect(const Sources* sources, JsonPtr resource,
     tenancy = co_await observe_connect_cluster(sources, out.control, &have);
   }
   have.pods = sources->caches.workers.values_of(cluster_index(ns, names.connect()));
+  if (have.cluster_spec && is_allowed)
+    have.node_racks =
+        co_await sources->observer.node_racks(have.cluster_spec->rack_topology_key, have.pods);
   // The Deployment decides which Secrets are read. All objects are looked up again afterwards.
   for (const std::string& each :
        is_allowed ? connect_secret_names(have) : std::vector<std::string>())

@@ -122,7 +122,9 @@ void read_working(Draft& draft) {
     return;
   auto spec =
       cluster_spec({{"metadata", object_at(draft.have.resource, {"metadata"})}, {"spec", *fields}});
-  if (spec) draft.working = without_secured_listeners(std::move(*spec), draft.working_state);
+  if (!spec) return;
+  draft.working = without_secured_listeners(with_default_configs(std::move(*spec), draft.saved),
+                                            draft.working_state);
 }
 
 std::optional<PodSource> working_source(Draft& draft, const ClusterSpec& working,

@@ -101,7 +101,7 @@ Draft::Draft(const ClusterHave& seen, const OperatorSettings& given, ClusterSpec
       names(names_of(seen, wanted)),
       settings(given),
       saved(SavedState::of(seen, wanted)),
-      spec(without_secured_listeners(std::move(wanted), saved)),
+      spec(without_secured_listeners(with_default_configs(std::move(wanted), saved), saved)),
       feature_versions(seen),
       wanted_image(image_for(spec, settings, saved)),
       image(feature_versions.image_instead_of(wanted_image)),

@@ -5,6 +5,7 @@
 
 #include "operator/plan/cluster/nodes.h"
 #include "operator/plan/labels.h"
+#include "operator/plan/render/client_rack.h"
 #include "operator/plan/security/lost_fields.h"
 
 namespace kube {
@@ -34,6 +35,21 @@ bool is_left_over(const Names& names, const Json& object) {
   return !names.owns(object) &&
          std::ranges::any_of(list_at(object, {"metadata", "ownerReferences"}),
                              [](const Json& each) { return text_at(each, {"kind"}) == "Cluster"; });
+}
+
+// Whether no earlier release has started the Pods of a Cluster that has no saved state. A node's
+// file with the selector shows that, if the first write of the state has failed.
+bool is_new(const ClusterHave& have) {
+  const Names names(have.resource);
+  const std::vector<Node> nodes = nodes_of(names, have.objects);
+  const auto runs = [&](const Node& each) {
+    return each.pod != nullptr && !is_left_over(names, *each.pod);
+  };
+  const auto has_selector = [](const Node& each) {
+    return each.config != nullptr &&
+           object_at(*each.config, {"data"}).dump().contains(kRackAwareSelector);
+  };
+  return std::ranges::none_of(nodes, runs) || std::ranges::any_of(nodes, has_selector);
 }
 
 SpecInForce in_force(const Json& cluster, const SavedState& saved) {
@@ -91,6 +107,7 @@ SavedState SavedState::read(const Json& config_map) {
   out.given = parsed("given");
   if (!out.given.is_object()) out.given = out.spec;
   out.generation = number_at(parsed("generation"), {});
+  out.has_rack_default = text_at(config_map, {"data", "rackDefault"}) == "true";
   out.working = parsed("working");
   // The second release did not distinguish the last valid spec from the last working one.
   if (out.working.is_discarded()) out.working = {{"spec", out.spec}, {"image", out.image}};
@@ -119,7 +136,7 @@ std::optional<SavedState> SavedState::stored(const ClusterHave& have) {
 SavedState SavedState::of(const ClusterHave& have, const ClusterSpec& wanted) {
   if (const Json* found = written(have)) return read(*found);
   const Names names(have.resource);
-  SavedState out = stored(have).value_or(SavedState());
+  SavedState out = stored(have).value_or(SavedState{.has_rack_default = is_new(have)});
   out.phase = SecurityPhase::kUnsecured;
   out.open_listeners.clear();
   bool has_pods = false;
@@ -150,6 +167,7 @@ Json SavedState::render(const Names& names) const {
                  {"generation", std::to_string(generation)},
                  {"working", working.dump()}};
   if (given != spec) out["data"]["given"] = given.dump();
+  if (has_rack_default) out["data"]["rackDefault"] = "true";
   return out;
 }
 
@@ -159,6 +177,12 @@ std::string SavedState::copy(const Names& names) const {
   data["uid"] = names.uid();
   if (data.dump().size() > kCopyBytesMax) data["spec"] = data["given"] = "null";
   return data.dump();
+}
+
+ClusterSpec with_default_configs(ClusterSpec spec, const SavedState& saved) {
+  if (saved.has_rack_default && !spec.rack_topology_key.empty())
+    spec.config.emplace(kSelectorKey, kRackAwareSelector);
+  return spec;
 }
 
 SpecInForce spec_in_force(const Json& cluster, const Json* saved) {

@@ -33,6 +33,9 @@ struct SavedState {
   // ready. It is null if they never were.
   Json working;
   bool is_inherited = false;  // It comes from an earlier Cluster of this name.
+  // With spec.rack, the brokers serve consumers in their rack by default. Clusters of earlier
+  // releases do not, because they would have to be restarted for it.
+  bool has_rack_default = false;
 
   static SavedState read(const Json& config_map);
   // Reads the ConfigMap, or else the copy on the PVCs.
@@ -43,6 +46,9 @@ struct SavedState {
   // Returns the value of the annotation on the PVCs.
   std::string copy(const Names& names) const;
 };
+
+// Adds the defaults of spec.config that apply to this Cluster.
+ClusterSpec with_default_configs(ClusterSpec spec, const SavedState& saved);
 
 struct SpecInForce {
   std::optional<ClusterSpec> spec;   // This is the Cluster's spec, or else the last valid one.

@@ -20,6 +20,7 @@
 #include "operator/plan/ownership.h"
 #include "operator/plan/pull_secrets.h"
 #include "operator/plan/readiness.h"
+#include "operator/plan/render/client_rack.h"
 #include "operator/plan/render/render.h"
 #include "operator/plan/secret.h"
 
@@ -59,6 +60,9 @@ class ConnectPlan {
     const Readiness readiness = reconcile();
     const bool is_waiting = !readiness.ready && !readiness.degraded;
     plan_.look_again = is_waiting ? kConnectRetryInterval : kConnectPollInterval;
+    // These come first, because a worker reads its rack only while it starts.
+    const std::vector<Action> racks = rack_annotations(have_.pods, have_.node_racks);
+    plan_.actions.insert(plan_.actions.begin(), racks.begin(), racks.end());
     add_report(have_.resource, readiness, status(readiness), plan_);
     return std::move(plan_);
   }

@@ -35,6 +35,7 @@ struct ConnectHave {
   std::set<std::string> tenants;  // These namespaces have Users or Topics of the Cluster.
   std::vector<Json> objects;      // The operator created these for a Connect of this name.
   std::vector<Json> pods;
+  std::map<std::string, std::string> node_racks;  // It has the Nodes of the Pods that need a rack.
   // The operator has not listed these kinds yet, and may not list those in `denied_kinds`.
   std::set<std::string> unlisted_kinds;
   std::set<std::string> denied_kinds;

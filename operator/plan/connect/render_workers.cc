@@ -7,6 +7,7 @@
 #include "operator/plan/cluster/nodes.h"
 #include "operator/plan/connect/exporter_rules.h"
 #include "operator/plan/labels.h"
+#include "operator/plan/render/client_rack.h"
 #include "operator/plan/render/render.h"
 #include "operator/plan/users/user_secret.h"
 
@@ -241,6 +242,7 @@ Workload worker_workload(const WorkerPlan& plan) {
   add_worker_probes(out);
   add_worker_files(plan, out);
   add_worker_secrets(plan, out);
+  if (!rack_settings(plan).empty()) mount_rack(out);
   // The root file system is read-only, and Kafka's codecs unpack their native libraries here.
   out.volumes.push_back({{"name", "tmp"}, {"emptyDir", Json::object()}});
   out.mounts.push_back({{"name", "tmp"}, {"mountPath", "/tmp"}});

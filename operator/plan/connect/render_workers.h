@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "operator/plan/cluster/cluster.h"
 #include "operator/plan/connect/connect_names.h"
@@ -77,6 +78,8 @@ bool is_apache_image(const std::string& image);
 // Whether one of the workers' converters may need the gateway's schema registry.
 bool wants_registry(const ConnectSpec& spec);
 
+// Returns the worker settings that get the rack of the worker's Kubernetes Node.
+std::vector<std::string> rack_settings(const WorkerPlan& plan);
 // Returns the worker settings, and the same as the text of a Java properties file.
 std::map<std::string, std::string> worker_settings(const WorkerPlan& plan);
 std::string properties_text(const std::map<std::string, std::string>& settings);

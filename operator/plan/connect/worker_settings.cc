@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "operator/plan/connect/render_workers.h"
 #include "operator/plan/labels.h"
+#include "operator/plan/render/client_rack.h"
 #include "operator/plan/render/render.h"
 #include "operator/plan/users/user_secret.h"
 
@@ -86,7 +87,8 @@ void add_secrets_provider(const WorkerPlan& plan, WorkerSettings& out) {
   const std::string stem = std::string("config.providers.") + kSecretsProvider;
   out[stem + ".class"] = "org.apache.kafka.common.config.provider.DirectoryConfigProvider";
   out[stem + ".param.allowed.paths"] =
-      kConnectorSecretsFolder + (plan.has_user() ? std::string(",") + kUserFolder : "");
+      kConnectorSecretsFolder + (plan.has_user() ? std::string(",") + kUserFolder : "") +
+      (rack_settings(plan).empty() ? "" : std::string(",") + kRackFolder);
 }
 
 // Removes the first character from `text`, which is valid UTF-8, and returns its code point.
@@ -145,6 +147,16 @@ bool wants_registry(const ConnectSpec& spec) {
       kConverterSettings, [&](const char* each) { return converter_wants_registry(spec, each); });
 }
 
+// The worker's own consumers stay with the leaders, because they often wait for the end of a topic.
+std::vector<std::string> rack_settings(const WorkerPlan& plan) {
+  std::vector<std::string> out;
+  if (serves_by_rack(plan.cluster)) out.emplace_back("consumer.client.rack");
+  if (partitions_by_rack(plan.cluster, plan.spec.config, "producer.partitioner.rack.aware"))
+    out.emplace_back("producer.client.rack");
+  std::erase_if(out, [&](const std::string& key) { return plan.spec.config.contains(key); });
+  return out;
+}
+
 // No address is advertised, because a worker then advertises that of its host name, which is the
 // Pod's IP address.
 WorkerSettings worker_settings(const WorkerPlan& plan) {
@@ -157,6 +169,8 @@ WorkerSettings worker_settings(const WorkerPlan& plan) {
     out[each.setting + "replication.factor"] = "-1";
   }
   add_registry_settings(plan, out);
+  for (const std::string& key : rack_settings(plan))
+    out[key] = std::string("${") + kSecretsProvider + ":" + kRackFolder + ":" + kRackFile + "}";
   for (const auto& [key, value] : plan.spec.config) out[key] = value;
   const Names& cluster = plan.cluster_names;
   out["bootstrap.servers"] =

@@ -5,6 +5,7 @@
 
 #include "operator/plan/cluster/nodes.h"
 #include "operator/plan/labels.h"
+#include "operator/plan/render/client_rack.h"
 #include "operator/plan/users/user_secret.h"
 
 namespace kube {
@@ -103,7 +104,9 @@ void add_gateway_lookups(const ClusterHave& have, const ClusterSpec& spec, Clust
       listener && !trust_secret_of(**listener).empty())
     out.secrets.push_back(trust_secret_of(**listener));
   const Json* deployment = object_called(have.objects, "Deployment", names.gateway());
-  out.gateway_pods = spec.gateway && deployment != nullptr && !rollout_of(deployment).is_complete;
+  out.gateway_pods = spec.gateway && deployment != nullptr &&
+                     (!rollout_of(deployment).is_complete ||
+                      mounts_rack(object_at(*deployment, {"spec", "template"})));
 }
 
 std::optional<Readiness> problem_of_gateway_pod(const Json& pod) {

@@ -11,6 +11,7 @@
 #include "operator/plan/gateway/gateway.h"
 #include "operator/plan/labels.h"
 #include "operator/plan/ownership.h"
+#include "operator/plan/render/client_rack.h"
 #include "operator/plan/security/cluster_ca.h"
 #include "operator/plan/users/user_secret.h"
 
@@ -41,6 +42,8 @@ class GatewayStep {
   }
 
   void run(const GatewaySpec& spec) {
+    for (Action& each : rack_annotations(draft_.have.gateway_pods, draft_.have.node_racks))
+      draft_.actions.push_back(std::move(each));
     const std::optional<Readiness> problem = reconcile(spec);
     const std::string counted = std::to_string(rollout_.ready) + "/" +
                                 std::to_string(spec.replicas) + " Pods of the gateway are ready.";

@@ -6,6 +6,7 @@
 #include "operator/plan/connect/connect_names.h"
 #include "operator/plan/gateway/gateway.h"
 #include "operator/plan/labels.h"
+#include "operator/plan/render/client_rack.h"
 #include "operator/plan/render/render.h"
 
 namespace kube {
@@ -101,6 +102,17 @@ GatewayConfig gateway_http_config(const GatewayPlan& plan, Workload& workload) {
   return out;
 }
 
+// The key is set by a variable, because the gateway of an earlier release ignores an unknown one.
+void add_rack(const GatewayPlan& plan, Workload& workload) {
+  const auto& config = plan.spec.config;
+  if (!serves_by_rack(plan.cluster) &&
+      !partitions_by_rack(plan.cluster, config, "partitioner.rack.aware"))
+    return;
+  mount_rack(workload);
+  workload.env.push_back({{"name", "MOLDAU_GATEWAY_CLIENT_RACK_FILE"},
+                          {"value", std::string(kRackFolder) + "/" + kRackFile}});
+}
+
 // The labels of the spec cannot override the operator's.
 void add_given_metadata(const Json& given, Json& object) {
   for (const auto& [key, value] : object_at(given, {"labels"}).items())
@@ -154,6 +166,7 @@ Workload gateway_workload(const GatewayPlan& plan) {
       host_and_port(bootstrap_address(names, plan.listener, {}).first, plan.listener.port);
   if (plan.cluster.security.enabled) add_gateway_identity(plan, out, config);
   if (plan.spec.fields.contains("oidc")) add_sign_on(plan, out, config);
+  add_rack(plan, out);
   for (const auto& [key, value] : plan.spec.config) config[key] = value;
   for (const auto& [key, value] : config)
     out.args.push_back(std::string("--set=").append(key).append("=").append(value));

@@ -49,6 +49,7 @@ Json workload_container(const Workload& workload) {
   if (workload.metrics_port != 0)
     out["ports"].push_back(
         {{"name", "metrics"}, {"containerPort", workload.metrics_port}, {"protocol", "TCP"}});
+  if (!workload.env.empty()) out["env"] = workload.env;
   if (!workload.resources.empty()) out["resources"] = workload.resources;
   if (!workload.mounts.empty()) out["volumeMounts"] = workload.mounts;
   return out;

@@ -32,6 +32,7 @@ struct Workload {
   std::string image;
   Json command;
   Json args = Json::array();
+  Json env = Json::array();
   int port = 0;
   bool has_tls = false;  // The port is then named "https" instead of "http".
   int metrics_port = 0;  // Unless it is zero, the container has this port too, named "metrics".

@@ -1337,7 +1337,7 @@ spec:
                 description: "If true, which is the default, each broker and controller is addressed through a Service of its own, whose IP address survives restarts. If false, they are addressed by their Pods' names. A change causes a rolling restart."
                 type: boolean
               rack:
-                description: "Enables rack awareness: replicas are spread over racks or zones."
+                description: "Enables rack awareness: replicas are spread over racks or zones. In a new Cluster, consumers with client.rack also read from a replica in their rack, unless config sets replica.selector.class."
                 properties:
                   topologyKey:
                     description: The Kubernetes Node label whose value becomes broker.rack.
