@@ -22,6 +22,7 @@ from client import (
     consumer_groups,
     ecosystem,
     pacedgroups,
+    rack_producers,
     rolling,
     storage,
     streams_groups,
@@ -88,6 +89,7 @@ def run_suite(suite, context, install):
     storage.run_storage(suite, context)
     recorded.run_recorded(suite, context)
     if context.against != "kafka":
+        rack_producers.run_rack_producers(suite, os.path.dirname(os.path.abspath(context.binary)), install)
         rolling.run_rolling(suite, context, everybody=False)
 
 

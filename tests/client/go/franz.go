@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -23,6 +25,18 @@ func franzContext() context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), 60*time.Second)
 	context.AfterFunc(ctx, cancel)
 	return ctx
+}
+
+// Produces records without a key from a rack (KIP-1123), and prints their partitions. Each record is large enough for
+// the partitioner to choose again.
+func franzRack(bootstrap, topic, rack string) {
+	client, _ := franzClient(job{bootstrap: strings.Split(bootstrap, ",")}, kgo.Rack(rack), kgo.RackAwarePartitioning())
+	defer client.Close()
+	for range 30 {
+		record, err := client.ProduceSync(franzContext(), &kgo.Record{Topic: topic, Value: make([]byte, 70_000)}).First()
+		must(err, "producing")
+		fmt.Println(record.Partition)
+	}
 }
 
 func franzFirst(j job) {

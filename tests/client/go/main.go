@@ -90,9 +90,14 @@ func main() {
 		franzQueue(os.Args[3], os.Args[4], os.Args[5], os.Args[6])
 		return
 	}
+	if len(os.Args) == 6 && os.Args[1] == "franz" && os.Args[2] == "rack" {
+		franzRack(os.Args[3], os.Args[4], os.Args[5])
+		return
+	}
 	if len(os.Args) != 7 {
 		fmt.Fprintln(os.Stderr, "usage: client franz|sarama first|rest BOOTSTRAP TOPIC GROUP COUNT\n"+
 			"       client franz|sarama transactions BOOTSTRAP PREFIX\n"+
+			"       client franz rack BOOTSTRAP TOPIC RACK\n"+
 			"       client franz queue BOOTSTRAP TOPIC GROUP MODE")
 		os.Exit(2)
 	}
