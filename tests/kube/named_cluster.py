@@ -32,7 +32,7 @@ NEEDS_LAB = {
     "runs commands on a Node or beside the API server": "new-key mirror-maker debezium connect-plugins",
     "opens the files of volumes": "volumes full-volumes recover-replicas recover-disks",
     "needs its expandable volumes": "changes cannot-grow",
-    "needs its zones or addresses": "racks mistyped-rack outside",
+    "needs its zones or addresses": "racks mistyped-rack outside zones",
     "needs MutatingAdmissionPolicies": "rewritten helm last-chart",
     "changes admission or the CRDs of others for the whole cluster": "assigned routes",
     "gives Prometheus the API server's token": "observed",

@@ -28,6 +28,7 @@ from kube.test_secured import SECURED
 from kube.test_tenants import TENANTS
 from kube.test_tiered import TIERED
 from kube.test_upgrade import upgrade
+from kube.test_zones import ZONES
 from kube.world import IMAGE, NEXT, SYSTEM, Load, Watcher, ready, until, waits_for
 
 KILLS = 50
@@ -250,7 +251,7 @@ PARTS = {
     "repairs": REPAIRS,
     "upgrades": (("releases", upgrade), *HELM),
     "integrations": (*SECURED, *TENANTS, *GATEWAY, *LINKS, *TIERED, *CONNECT, *CONNECT_PLUGINS, *OBSERVE,
-                     *CONNECT_TENANTS, *CONNECT_RECOVERY),
+                     *CONNECT_TENANTS, *CONNECT_RECOVERY, *ZONES),
     "recovery": RECOVERY,
     "endurance": (("api-gone", api_gone), ("thousand-topics", thousand_topics), ("many", many), ("idle", idle),
                   ("operator-killed", operator_killed)),
