@@ -13,7 +13,7 @@
 #include "common/base/diag.h"
 #include "common/base/mutant.h"
 #include "common/config/tier_config.h"
-#include "common/meta/transport.h"
+#include "common/meta/tier/transport.h"
 #include "common/record/control.h"
 #include "common/wire/msg/write_txn_markers_request.h"
 #include "common/wire/msg/write_txn_markers_response.h"

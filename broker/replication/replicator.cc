@@ -6,7 +6,7 @@
 #include "broker/node/reactor_roles.h"
 #include "common/config/tier_config.h"
 #include "common/meta/peer_listener.h"
-#include "common/meta/transport.h"
+#include "common/meta/tier/transport.h"
 
 namespace broker {
 

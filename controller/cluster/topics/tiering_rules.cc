@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-#include "common/meta/transport.h"
+#include "common/meta/tier/transport.h"
 
 namespace controller::cluster {
 namespace {
