@@ -119,7 +119,7 @@ class FetchOperation final : public PartitionListener,
   // Takes the slice out of the answer if its bytes go through the bucket.
   void route(Item& item, const ReadRequest& request);
   void await_upload();
-  // Returns true if the timer will read again soon enough.
+  // While the fetch waits for an upload, this schedules the next read and returns true.
   bool defers_run();
   void tell_ranges(Item& item, wire::FetchResponse::PartitionData& out);
 

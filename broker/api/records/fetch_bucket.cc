@@ -5,6 +5,7 @@
 
 #include "broker/api/records/fetch.h"
 #include "broker/replication/bucket/uploader.h"
+#include "broker/tier/backup/ownership.h"
 #include "broker/tier/tiering.h"
 
 namespace broker::api {
@@ -18,6 +19,7 @@ constexpr base::Duration kReadInterval = std::chrono::milliseconds(10);
 void FetchOperation::accept_ranges(std::int32_t bytes_max) {
   const auto image = node_.image();
   if (node_.tiering == nullptr || image->level() < base::kLossLevel) return;
+  if (node_.tiering->ownership().is_read_only()) return;  // A drill writes nothing to the bucket.
   ranges_.emplace(node_.tiering->uploader(), bytes_max);
   const meta::Broker* follower = image->broker(follower_->id);
   if (follower != nullptr && !follower->rack.empty() &&
@@ -68,10 +70,14 @@ void FetchOperation::await_upload() {
   });
 }
 
+// The partitions that own the operation may all have let go of it, so the reactor keeps it.
 bool FetchOperation::defers_run() {
-  if (!ranges_ || !ranges_->awaits_upload || !parked_ || !timer_.is_set()) return false;
-  reactor_.executor.timers().set(
-      timer_, std::min(timer_.deadline(), reactor_.executor.now() + kReadInterval));
+  if (!ranges_ || !ranges_->awaits_upload || !parked_) return false;
+  if (std::exchange(is_run_posted_, true)) return true;
+  reactor_.after(kReadInterval, [self = shared_from_this()] {
+    self->is_run_posted_ = false;
+    self->run_if_parked();
+  });
   return true;
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/node/stats.h"
 #include "broker/replication/bucket/downloader.h"
 #include "broker/replication/bucket/uploader.h"
 #include "broker/tier/tiering.h"
@@ -37,6 +38,9 @@ class BypassRun : private OperatedCluster {
     for (const auto& each : cluster.brokers) {
       each->given["moldau.replication.bucket.min.bytes.per.second"].value = "0";
       each->coordinator_partitions = 1;
+      if (random.chance(1, 2)) continue;
+      each->given["replica.selector.class"].value =
+          "org.apache.kafka.common.replica.RackAwareReplicaSelector";
     }
     cluster.facts.slowness = 4;
     cluster.start();
@@ -87,6 +91,15 @@ class BypassRun : private OperatedCluster {
     return sent(Route::kUploadFailed) + sent(Route::kDownloadFailed);
   }
 
+  std::uint64_t closed_connections() const {
+    std::uint64_t sum = 0;
+    for (const auto& each : cluster.brokers) {
+      for (const auto& reactor : each->broker()->node().reactors)
+        sum += reactor->stats->connections_closed.value();
+    }
+    return sum;
+  }
+
   struct Progress {
     std::string who;
     std::function<std::uint64_t()> count;
@@ -115,14 +128,16 @@ class BypassRun : private OperatedCluster {
     watch(std::move(all), span);
   }
 
-  // Each follower downloads an object once, and nearly nothing goes directly.
+  // Each follower downloads an object once, nearly nothing goes directly, and connections last.
   void check_savings() {
     const auto uploads = [](broker::Tiering& it) { return it.uploader().upload_count(); };
     const auto downloads = [](broker::Tiering& it) { return it.downloads()->count.load(); };
     const auto direct = [&] { return bypassed() + sent(Route::kCatchUp); };
     const auto before =
         std::tuple(sum_of(uploads), sum_of(downloads), sent(Route::kBucket), direct());
+    const std::uint64_t closed = closed_connections();
     check_pauses(5s);
+    expect(closed_connections() == closed, "a broker closes connections");
     const auto [put, got, cheap, costly] = before;
     expect(sent(Route::kBucket) - cheap > 20 * (direct() - costly), "too many bytes go directly");
     expect(sum_of(downloads) - got <= 2 * (sum_of(uploads) - put) + 6,
