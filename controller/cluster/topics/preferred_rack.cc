@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "common/base/text.h"
+
 namespace controller::cluster {
 
 std::string_view preferred_rack(const meta::Configs& topic) {
   const auto found = topic.find("moldau.preferred.leader.rack");
-  return found == topic.end() ? std::string_view() : found->second;
+  return found == topic.end() ? std::string_view() : base::trim(found->second);
 }
 
 bool is_in_rack(base::BrokerId id, std::string_view rack, const meta::Image& image) {

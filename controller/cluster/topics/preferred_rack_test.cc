@@ -69,7 +69,7 @@ class PreferredRack : public Decide {
 TEST_F(PreferredRack, LeadsNewPartitions) {
   for (const int factor : {1, 2, 3}) {
     const std::string name = "t" + std::to_string(factor);
-    create_in("b", name, 12, factor);
+    create_in(factor == 1 ? " b " : "b", name, 12, factor);
     proto::CreatePartitionsRequest request;
     request.add_topics()->set_name(name);
     request.mutable_topics(0)->set_count(24);
