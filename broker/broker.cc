@@ -202,11 +202,7 @@ void Broker::begin() {
   promotions_ = std::make_unique<PromotionLookup>(node_, seams_.random.split("promotions"),
                                                   links_->in_process_net());
   node_.promotions = promotions_.get();
-  if (seams_.object_store != nullptr) {
-    tiering_ = std::make_unique<Tiering>(node_, *seams_.object_store, seams_.random.split("tier"));
-    node_.tiering = tiering_.get();
-    replicator_->use_bucket(tiering_->downloads());
-  }
+  if (seams_.object_store != nullptr) use_bucket();
   recall_ = std::make_unique<Recall>(node_.broker_id, home(),
                                      [this](bool again) { recall_clients(again); });
   isr_changes_->start();
@@ -227,6 +223,12 @@ void Broker::begin() {
       },
       // The controller may take it for our end.
       [this] { registrar_->heartbeat_soon(); });
+}
+
+void Broker::use_bucket() {
+  tiering_ = std::make_unique<Tiering>(node_, *seams_.object_store, seams_.random.split("tier"));
+  node_.tiering = tiering_.get();
+  replicator_->use_bucket(tiering_->downloads());
 }
 
 void Broker::make_coordinators() {

@@ -116,6 +116,7 @@ class Broker {
   Replicator::Options replicator_options();
   void describe_heartbeats();
   void begin();
+  void use_bucket();
   void make_coordinators();
   void host_partitions();
   void on_applied(const meta::ImagePtr& image, const meta::Delta& delta);

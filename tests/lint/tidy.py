@@ -32,7 +32,7 @@ LOCK = re.compile(r"\bstd::(?:recursive_|shared_|timed_)*mutex\b|\bcondition_var
 LOCKS_IN = SHELLS + ("common/base/mutex.h", "broker/access/", "broker/membership/", "broker/partition/", "broker/hosting/", "broker/log/", "controller/node/", "broker/broker", "controller/controller",
                      "broker/share/queue_gauges.", "broker/share/share_partitions.", "broker/share/split_request.",
                      "broker/tier/backup/", "broker/tier/copy/manifest_table.",
-                     "broker/tier/read/",
+                     "broker/tier/read/", "broker/replication/bucket/uploader.",
                      "broker/api/", "broker/schema/schema_checks", "broker/telemetry/client_metrics",
                      "common/io/reserve_disk", "tests/")
 VAGUE = re.compile(r"(?:^|/)(?:\w*_)?(?:utils?|helpers?|misc|manager|types)\.(?:h|cc)$")
