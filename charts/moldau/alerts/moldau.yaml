@@ -548,7 +548,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.pod }} replicates {{ $value | humanizePercentage }} directly instead of through the bucket: {{ $labels.route }}"
-          description: "Records are safe, but they cross zones directly. The brokers' logs name the cause."
+          description: "Records are safe, but they cross zones directly. If uploads or downloads fail, the brokers' logs name the cause."
           runbook: docs/operations/alerts.md#moldaubucketreplicationbypassed
           runbook_url: docs/operations/alerts.md#moldaubucketreplicationbypassed
       - alert: MoldauRecordsLost
