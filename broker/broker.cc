@@ -301,8 +301,7 @@ Replicator::Options Broker::replicator_options() {
                     .frame_bytes_max = config_.socket_request_max_bytes,
                     .throttle = &throttles_.follower,
                     .losses = &losses_,
-                    .level = [this] { return node_.image()->level(); },
-                    .wants_high_watermark = config_.rack_aware_reads},
+                    .level = [this] { return node_.image()->level(); }},
           .follower_of = [this](std::shared_ptr<Partition> partition) {
             return make_repairing_follower(node_, repairer_, std::move(partition));
           }};

@@ -90,6 +90,7 @@ void FetchLoop::assign(std::vector<Assignment> assignments) {
     if (item.state == Item::State::kResting) resting_.erase({item.rest_until, each.key});
     tags_.erase(item.tag);
     item.follower = std::move(each.follower);
+    item.has_consumers = std::move(each.has_consumers);
     item.tag = next_tag_++;
     tags_.emplace(item.tag, each.key);
     item.state = Item::State::kReady;

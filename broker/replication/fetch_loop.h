@@ -77,9 +77,6 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     std::optional<Source> source;
     // If it is set, the leader may leave the records in the bucket.
     std::shared_ptr<transport::Downloads> downloads;
-    // Consumers read here, so the leader answers as soon as its high watermark has moved
-    // (KIP-1166).
-    bool wants_high_watermark = false;
   };
   FetchLoop(io::Executor& executor, io::Net& net, base::Diag& diag, base::Random random,
             Options options);
@@ -92,6 +89,9 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
     FollowKey key;
     std::shared_ptr<Follower> follower;
     SourceTopic source_topic;  // Only a loop with a source needs it.
+    // While it returns true, the leader answers as soon as its high watermark has moved (KIP-1166).
+    // That takes a second fetch for each append, so it is only for replicas that consumers read.
+    std::function<bool()> has_consumers;
   };
   // To be copied from now on, or in another leader epoch than before.
   void assign(std::vector<Assignment> assignments);
@@ -122,6 +122,7 @@ class FetchLoop final : public PartitionListener, public std::enable_shared_from
   struct Item {
     enum class State : std::uint8_t { kReady, kResting, kFlushing, kRepairing };
     std::shared_ptr<Follower> follower;
+    std::function<bool()> has_consumers;
     std::uint64_t tag = 0;  // names this assignment in callbacks
     State state = State::kReady;
     bool throttled = false;  // what it copies counts against the throttle

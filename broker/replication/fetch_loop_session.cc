@@ -116,7 +116,8 @@ std::optional<FetchLoop::Sent> FetchLoop::position(Items::iterator at) {
       .terms = state.terms,
       .epoch_end = state.epoch_end.end.value(),
       .ended_epoch = state.epoch_end.leader_epoch.value(),
-      .high_watermark = options_.wants_high_watermark ? item.heard_high_watermark : INT64_MAX};
+      .high_watermark =
+          item.has_consumers && item.has_consumers() ? item.heard_high_watermark : INT64_MAX};
 }
 
 void FetchLoop::add_changed(wire::FetchRequest& request) {

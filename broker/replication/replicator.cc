@@ -88,7 +88,10 @@ void Replicator::look_at(const meta::TopicDelta& topic, base::Uuid id, std::size
       continue;
     }
     where_[key] = to;
-    orders[to].assign.push_back({key, options_.follower_of(partition)});
+    const auto has_consumers = [partition, before = partition->traffic.fetched_bytes.load()] {
+      return partition->traffic.fetched_bytes != before;
+    };
+    orders[to].assign.push_back({key, options_.follower_of(partition), {}, has_consumers});
   }
 }
 

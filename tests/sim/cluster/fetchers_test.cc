@@ -1,4 +1,4 @@
-// A follower with many reactors has many fetchers, whose limits must hold for their sum.
+// Tests of a follower's fetchers that need a whole cluster.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -11,6 +11,7 @@
 #include "tests/sim/cluster/clients/insistent_admin.h"
 #include "tests/sim/cluster/clients/writer.h"
 #include "tests/sim/cluster/cluster.h"
+#include "tests/sim/cluster/operated_cluster.h"
 
 namespace sim {
 namespace {
@@ -63,6 +64,25 @@ TEST(Fetchers, ExceedAThrottleNoMoreThanOneFetcherWould) {
   EXPECT_GT(stored_bytes(follower), 0U);
   EXPECT_LT(stored_bytes(follower), 3 * kResponseBytesMax);
   EXPECT_FALSE(world.failed()) << world.why();
+}
+
+// Goal: only a follower that consumers read from pays for learning the high watermark at once.
+TEST(Fetchers, TellTheHighWatermarkAtOnceWhereConsumersRead) {
+  World world(1);
+  OperatedCluster run(world, {.controllers = 1});
+  run.cluster.start();
+  ASSERT_TRUE(run.admin.create({.name = kTopic}));
+  run.settle(kTopic);
+  std::vector<std::shared_ptr<broker::Partition>> followers;
+  for (const auto& each : run.cluster.brokers) {
+    if (each.get() != run.leader_of(kTopic))
+      followers.push_back(OperatedCluster::replica_on(*each, kTopic));
+  }
+  followers.front()->traffic.note_fetched(1);
+  run.write(kTopic);
+  world.run_for(std::chrono::milliseconds(50));
+  EXPECT_EQ(followers.front()->bounds().visible, followers.front()->bounds().end);
+  EXPECT_LT(followers.back()->bounds().visible, followers.back()->bounds().end);
 }
 
 }  // namespace

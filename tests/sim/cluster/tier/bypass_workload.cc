@@ -38,9 +38,6 @@ class BypassRun : private OperatedCluster {
     for (const auto& each : cluster.brokers) {
       each->given["moldau.replication.bucket.min.bytes.per.second"].value = "0";
       each->coordinator_partitions = 1;
-      if (random.chance(1, 2)) continue;
-      each->given["replica.selector.class"].value =
-          "org.apache.kafka.common.replica.RackAwareReplicaSelector";
     }
     cluster.facts.slowness = 4;
     cluster.start();
@@ -53,6 +50,12 @@ class BypassRun : private OperatedCluster {
     add_writer("direct", 0);
     for (std::int32_t i = 0; i < kPartitionCount; ++i) add_writer("cheap", i);
     world.run_for(5s);
+    // Followers that consumers read from also wait for the high watermark.
+    for (const auto& each : cluster.brokers) {
+      if (random.chance(1, 2)) continue;
+      for (std::int32_t i = 0; i < kPartitionCount; ++i)
+        each->broker()->node().partitions->find("cheap", i)->traffic.note_fetched(1);
+    }
     const std::int32_t changes = change_count();
     check_savings();
     for (int round = 0; round < 2 && !world.failed(); ++round) check_fault();

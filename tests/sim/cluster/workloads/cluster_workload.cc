@@ -86,8 +86,6 @@ class ClusterRun {
       each->given["moldau.replication.transport"].value = "bucket";
       each->given["moldau.replication.bucket.interval.ms"].value = "50";
       each->given["moldau.replication.bucket.min.bytes.per.second"].value = "0";
-      each->given["replica.selector.class"].value =
-          "org.apache.kafka.common.replica.RackAwareReplicaSelector";
     }
   }
 
@@ -98,6 +96,12 @@ class ClusterRun {
           random_.chance(1, 3) ? SimBucket::Faults::unreliable() : SimBucket::Faults();
       bucket_->faults.damaged_percent = random_.chance(1, 4) ? 10 : 0;
       world_.run_for(std::chrono::milliseconds(random_.below(6000)));
+      // A follower that a consumer reads from also waits for the high watermark.
+      for (const auto& each : cluster_.brokers) {
+        if (each->broker() == nullptr) continue;
+        if (const auto replica = each->broker()->node().partitions->find(kTopic, 0))
+          replica->traffic.note_fetched(1);
+      }
       wire::IncrementalAlterConfigsRequest request;
       request.resources.push_back(
           {.resource_type = 2,
