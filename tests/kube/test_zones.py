@@ -21,8 +21,8 @@ def clients_learn_their_zone(world: World, namespace: str) -> None:
 
     def gateways_have_their_zone() -> bool:
         pods = [pod for pod in world.api.list("Pod", namespace) if pod["metadata"]["name"].startswith("demo-gateway")]
-        return bool(pods) and all(
-            ready(pod) and pod["metadata"].get("annotations", {}).get("moldau.dev/rack") == zones[pod["spec"]["nodeName"]]
+        return bool(pods) and all(map(ready, pods)) and all(
+            pod["metadata"].get("annotations", {}).get("moldau.dev/rack") == zones[pod["spec"]["nodeName"]]
             for pod in pods)
 
     wait(world, namespace, "the gateway's Pods have their zone", gateways_have_their_zone)
