@@ -56,6 +56,7 @@ io::Task<std::expected<Response, Fetched>> ask_for(client::Client& kafka, std::i
                                      .min_bytes = 1,
                                      .max_bytes = options.size_max}};
   call.request.isolation_level = options.read_committed ? 1 : 0;
+  call.request.moldau_omits_records = options.omits_records;
   call.request.rack_id = std::move(rack);
   for (const FetchAsk& ask : asks) {
     call.add(ask.topic->name, ask.topic->id,

@@ -30,6 +30,7 @@ struct FetchOptions {
   std::chrono::milliseconds wait{0};
   std::int32_t size_max = 1;
   bool read_committed = false;
+  bool omits_records = false;  // Brokers that know this send only the offsets.
 };
 
 struct Fetched {

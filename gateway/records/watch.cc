@@ -192,8 +192,8 @@ io::Task<void> Watch::find_ends(std::int32_t leader, Watched topic) {
   notify_readers(*topic);
 }
 
-// The poll asks for one byte, because only the offsets in its response matter. It returns false if
-// a partition has failed.
+// Only the offsets in the response matter. Apache Kafka sends one batch all the same. It returns
+// false if a partition has failed.
 io::Task<bool> Watch::poll_once(std::int32_t leader, std::vector<Watched> topics) {
   std::vector<FetchAsk> asks;
   std::vector<const Watched*> owners;
@@ -206,8 +206,9 @@ io::Task<bool> Watch::poll_once(std::int32_t leader, std::vector<Watched> topics
     }
   }
   if (asks.empty()) co_return false;
-  const auto results = co_await fetch(caller_.client(), leader, asks,
-                                      {.lane = client::Lane::kWatch, .wait = kWatchPoll});
+  const auto results =
+      co_await fetch(caller_.client(), leader, asks,
+                     {.lane = client::Lane::kWatch, .wait = kWatchPoll, .omits_records = true});
   bool is_healthy = true;
   std::set<const Watched*> changed;
   for (std::size_t i = 0; i < asks.size(); ++i) {

@@ -134,6 +134,15 @@ def with_the_gateway(folder: str, binaries: str) -> None:
     equal(streamed(), zones.values, "the stream")
     with zones.served_nearby("a consumer instance"):
         until("the instance has all records", 30, has_polled_all)
+    leader = zones.cluster.broker(zones.leaders("t")[0])
+
+    def is_streamed_from_the_follower() -> bool:
+        before = leader.metric("moldau_fetched_bytes_total")
+        equal(zones.produce(), streamed(), "the live stream")
+        # The leader has sent each record to its two followers. A third copy went to the gateway.
+        return leader.metric("moldau_fetched_bytes_total") - before < 2.5 * SIZE * COUNT
+
+    until("the leader sends a live stream no records", 30, is_streamed_from_the_follower)
     zones.near.kill()
     read_page()
     later = zones.produce()

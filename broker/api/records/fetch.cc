@@ -72,6 +72,7 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
           request.max_bytes, 0,
           std::min<std::int64_t>(limits::kFetchBytesMax, context.node.config.fetch_max_bytes))),
       read_committed_(request.isolation_level == 1),
+      omits_records_(request.moldau_omits_records),
       by_id_(context.version >= 13),
       with_hints_(context.version >= 16),
       follower_(follower_of(context, request)),
@@ -292,6 +293,13 @@ void FetchOperation::wait_or_finish() {
 
 void FetchOperation::finish() {
   stop_waiting();
+  if (omits_records_) {
+    for (auto& item : items_) {
+      item.answer.slice.reset();
+      item.rewritten.reset();
+    }
+    bytes_ = 0;
+  }
   if (warm_up()) answer();
 }
 

@@ -132,6 +132,7 @@ class FetchOperation final : public PartitionListener,
   std::int64_t bytes_min_;
   std::int64_t bytes_max_;
   bool read_committed_;
+  const bool omits_records_;  // The client waits for records, but wants only the offsets.
   bool by_id_;
   bool with_hints_;                                // KIP-951
   std::optional<ReadRequest::Follower> follower_;  // none: a consumer
