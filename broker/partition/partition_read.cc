@@ -46,6 +46,11 @@ ErrorCode check_reader(const LockedPartition& locked, const ReadRequest& request
   if (!leads && (request.follower || !request.any_replica || !serves_consumers)) {
     return ErrorCode::kNotLeaderOrFollower;
   }
+  // A consumer that was sent here for its rack goes back to the leader, and does not fall behind.
+  if (!leads && !request.nearby.empty() &&
+      std::ranges::count(locked.state.role().set.isr, locked.services.self) == 0) {
+    return ErrorCode::kNotLeaderOrFollower;
+  }
   if (!request.follower && (locked.state.role().is_resyncing ||
                             (leads && locked.state.leadership()->awaits_comparison()))) {
     return ErrorCode::kNotLeaderOrFollower;

@@ -127,6 +127,13 @@ Leadership::Taken Leadership::on_fetch(const Fetch& fetch, base::Instant now) {
   }
   CHECK(fetch.offset <= end_);
   now_ = std::max(now_, now);
+  // A restarted follower is behind and may be throttled, so the high watermark must not wait for
+  // it.
+  if (fetch.epoch > follower.epoch && follower.epoch.value() >= 0 &&
+      !contains(set_.isr, fetch.id)) {
+    follower.caught_up_at.reset();
+    follower.fetched_at.reset();
+  }
   // Caught up now, or it was when it fetched last: it has taken everything there was then.
   if (fetch.offset >= end_) {
     follower.caught_up_at = now_;

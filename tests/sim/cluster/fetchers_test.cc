@@ -85,5 +85,38 @@ TEST(Fetchers, TellTheHighWatermarkAtOnceWhereConsumersRead) {
   EXPECT_LT(followers.back()->bounds().visible, followers.back()->bounds().end);
 }
 
+// Goal: a restarted follower that is throttled holds up no writes, and sends back the consumers
+// that came for its rack.
+TEST(Fetchers, LeaveClientsAloneWhileARestartedFollowerIsThrottled) {
+  World world(1);
+  OperatedCluster run(world, {.controllers = 1});
+  for (const auto& each : run.cluster.brokers) {
+    each->given["replica.lag.time.max.ms"].value = "30000";
+    each->given["follower.replication.throttled.rate"].value = "1";
+  }
+  run.cluster.start();
+  ASSERT_TRUE(run.admin.create(
+      {.name = kTopic, .configs = {{"follower.replication.throttled.replicas", "*"}}}));
+  run.settle(kTopic);
+  BrokerMachine& follower = *run.cluster.brokers[run.leader_of(kTopic)->id() == 1 ? 1 : 0];
+  run.stop(follower, true);
+  Writer writer(run.cluster.facts, "steady", run.cluster.broker_hosts(), {.topic = kTopic});
+  writer.start();
+  world.run_for(seconds(3));
+  follower.start();
+  world.run_for(seconds(3));
+  const std::uint64_t count = writer.acknowledged();
+  world.run_for(seconds(3));
+  ASSERT_FALSE(run.cluster.fully_replicated(kTopic));
+  EXPECT_GT(writer.acknowledged(), count);
+
+  const auto replica = OperatedCluster::replica_on(follower, kTopic);
+  const std::vector nearby{base::BrokerId(follower.id())};
+  EXPECT_EQ(replica->read({.from = base::Offset(0), .any_replica = true}).error,
+            wire::ErrorCode::kNone);
+  EXPECT_EQ(replica->read({.from = base::Offset(0), .any_replica = true, .nearby = nearby}).error,
+            wire::ErrorCode::kNotLeaderOrFollower);
+}
+
 }  // namespace
 }  // namespace sim
