@@ -109,13 +109,14 @@ Cluster& Context::cluster() {
   settings_ = profile;
   if (!profile["client.id"].empty()) security.client_id = profile["client.id"];
   if (client_id_) security.client_id = *client_id_;
-  cluster_ = std::make_unique<Cluster>(Cluster::Options{
-      .bootstrap = std::move(*addresses),
-      .timeout = *timeout,
-      .security = std::move(security),
-      .rack = profile.contains("client.rack") ? profile["client.rack"]
-                                              : environment("MOLDAU_CLIENT_RACK", ""),
-      .partitions_by_rack = flag_in(profile, "partitioner.rack.aware")});
+  const std::string rack = profile.contains("client.rack") ? profile["client.rack"]
+                                                           : environment("MOLDAU_CLIENT_RACK", "");
+  cluster_ = std::make_unique<Cluster>(
+      Cluster::Options{.bootstrap = std::move(*addresses),
+                       .timeout = *timeout,
+                       .security = std::move(security),
+                       .rack = std::string(base::trim(rack)),
+                       .partitions_by_rack = flag_in(profile, "partitioner.rack.aware")});
   return *cluster_;
 }
 
