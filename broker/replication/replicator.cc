@@ -4,6 +4,7 @@
 
 #include "broker/hosting/partition_table.h"
 #include "broker/node/reactor_roles.h"
+#include "broker/partition/partition.h"
 #include "common/config/tier_config.h"
 #include "common/meta/peer_listener.h"
 #include "common/meta/tier/transport.h"

@@ -124,6 +124,7 @@ class BypassRun : private OperatedCluster {
 
   void check_pauses(base::Duration span) {
     std::vector<Progress> all;
+    all.reserve(writers_.size());
     for (const auto& each : writers_) {
       all.push_back(
           {each->host(), [&each] { return each->acknowledged(); }, all.empty() ? 500ms : 2000ms});
