@@ -169,13 +169,13 @@ TEST_F(PreferredRack, DrainsStayInTheRackWhileTheyCan) {
 
 // Goal: a topic with a misspelled rack works as any other, and the health names it.
 TEST_F(PreferredRack, UnknownRackIsANotice) {
-  create_in("d\n", "t", 6, 3);
+  create_in("d\ne", "t", 6, 3);
   EXPECT_EQ(leaders().size(), 6u);
   EXPECT_TRUE(health().healthy());
   EXPECT_EQ(health().findings_size(), 0);
   ASSERT_EQ(health().notices_size(), 1);
   EXPECT_EQ(health().notices(0).message(),
-            "No broker is in the moldau.preferred.leader.rack of these topics: t ('d?'). The "
+            "No broker is in the moldau.preferred.leader.rack of these topics: t ('d?e'). The "
             "brokers' racks are 'a', 'b', 'c'.");
 }
 
