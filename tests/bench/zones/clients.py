@@ -21,7 +21,7 @@ from harness.wait import until
 
 TOPIC, PARTITIONS, GROUPS = "zones", 9, 3
 KEY_SIZE, RECORD_SIZE = 8, 1024  # The size of a record is that of its key and its value.
-PATIENCE = 60
+TIMEOUT = 60
 # With idempotence, librdkafka waits for each batch of a partition before it sends the next.
 PRODUCER = {"acks": "all", "enable.idempotence": False, "linger.ms": 50, "batch.size": 1_000_000,
             "socket.nagle.disable": True, "message.timeout.ms": 30_000, "queue.buffering.max.messages": 0}
@@ -31,7 +31,7 @@ Write = tuple[int, float, float]  # These are a record's key, when it was due, a
 class Client(Process):
     """Runs one of the programs, as the benchmark sees it."""
 
-    ready_within = PATIENCE
+    ready_within = TIMEOUT
     before_exec = staticmethod(die_with_parent)
 
     def __init__(self, folder: str, verb: str, *arguments: object) -> None:
@@ -50,7 +50,7 @@ class Client(Process):
         (self.folder / "unfinished").rename(self.folder / "orders")
 
     def result(self) -> Any:
-        equal(self.process.wait(2 * PATIENCE), 0, f"the exit status of {self.name}:\n{self.log()[-2000:]}")
+        equal(self.process.wait(2 * TIMEOUT), 0, f"the exit status of {self.name}:\n{self.log()[-2000:]}")
         return load(self.folder / "result")
 
 
@@ -61,9 +61,9 @@ def load(path: Path) -> Any:
 def produce(orders: Path, bootstrap: str, number: str, in_flight_max: str) -> tuple[list[Write], list[str]]:
     """Sends on a fixed schedule. Returns the acknowledged writes, and the error of each other one."""
     producer = Producer({"bootstrap.servers": bootstrap, "max.in.flight": in_flight_max, "log_level": 0, **PRODUCER})
-    producer.list_topics(TOPIC, PATIENCE)
+    producer.list_topics(TOPIC, TIMEOUT)
     print("ready", flush=True)
-    start, end, rate = until("the schedule", PATIENCE, lambda: load(orders))
+    start, end, rate = until("the schedule", TIMEOUT, lambda: load(orders))
     writes: list[Write] = []
     errors: list[str] = []
     noise = random.Random(number).randbytes(16 << 20)  # No batch has the same part of it twice.
@@ -81,7 +81,7 @@ def produce(orders: Path, bootstrap: str, number: str, in_flight_max: str) -> tu
             producer.poll(0)
         producer.produce(TOPIC, noise[at:at + RECORD_SIZE - KEY_SIZE], key.to_bytes(KEY_SIZE),
                          on_delivery=functools.partial(delivered, key, due))
-    errors += ["no answer"] * producer.flush(PATIENCE)
+    errors += ["no answer"] * producer.flush(TIMEOUT)
     return writes, errors
 
 

@@ -13,7 +13,7 @@ from confluent_kafka.cimpl import NewTopic
 
 from bench import pages, replicated
 from bench.zones import network
-from bench.zones.clients import GROUPS, PARTITIONS, PATIENCE, RECORD_SIZE, TOPIC, Client
+from bench.zones.clients import GROUPS, PARTITIONS, TIMEOUT, RECORD_SIZE, TOPIC, Client
 from harness import link
 from harness.cgroup import Cgroup
 from harness.checks import Failed, check, equal
@@ -132,9 +132,9 @@ def create_topic(bootstrap: str, scenario: Scenario) -> None:
     if scenario.uses_bucket:
         configs["moldau.replication.transport"] = "bucket"
     admin = AdminClient({"bootstrap.servers": bootstrap, "log_level": 0})
-    until("the cluster has three brokers", PATIENCE, lambda: len(admin.list_topics(timeout=PATIENCE).brokers) == 3)
+    until("the cluster has three brokers", TIMEOUT, lambda: len(admin.list_topics(timeout=TIMEOUT).brokers) == 3)
     admin.create_topics([NewTopic(TOPIC, PARTITIONS, replica_assignment=replicas, config=configs)])[TOPIC].result()
-    until("the topic has leaders", PATIENCE, lambda: link.end_offsets(bootstrap, TOPIC), retry_on=(Failed,))
+    until("the topic has leaders", TIMEOUT, lambda: link.end_offsets(bootstrap, TOPIC), retry_on=(Failed,))
 
 
 def start_clients(sites: TieredSites, site: Site, scenario: Scenario, seconds: float) -> list[Client]:
@@ -146,7 +146,7 @@ def start_clients(sites: TieredSites, site: Site, scenario: Scenario, seconds: f
         producers.append(Client(sites.new_folder(), "produce", site.bootstrap, number, in_flight_max))
         network.place(producers[-1], "a" if scenario.leads_in_one_zone else zone, "producers")
         consumers.append(Client(sites.new_folder(), "consume", site.bootstrap,
-                                zone if scenario.consumers_have_zone else "", seconds + 3 * PATIENCE))
+                                zone if scenario.consumers_have_zone else "", seconds + 3 * TIMEOUT))
         network.place(consumers[-1], zone, "consumers")
     start_together(producers + consumers)
     return producers + consumers
