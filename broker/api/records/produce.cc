@@ -11,6 +11,8 @@
 #include "broker/node/stats.h"
 #include "common/base/crc32c.h"
 #include "common/base/mutant.h"
+#include "common/config/tier_config.h"
+#include "common/meta/tier/transport.h"
 #include "common/record/batch_view.h"
 #include "common/record/validate.h"
 
@@ -20,6 +22,17 @@ namespace {
 using wire::ErrorCode;
 
 constexpr std::int16_t kAcksAll = -1;
+
+// Through the bucket, followers are hundreds of milliseconds behind, so with acks=1 every election
+// would lose acknowledged records. Such topics therefore treat it as acks=all.
+bool needs_all_acks(const Node& node, std::int16_t acks, const TopicPartitions* topic) {
+  if (acks != 1 || node.tiering == nullptr || topic == nullptr) return acks == kAcksAll;
+  const auto image = node.image();
+  const meta::Topic* known = image->topic(topic->id);
+  return known != nullptr &&
+         meta::replicates_through_bucket(*known, node.config.tier->replication_transport);
+}
+
 // The only client that may write to internal topics (Kafka's own tools set it).
 constexpr std::string_view kInternalClient = "__admin_client";
 // To read compressed records costs more than all else that is done with them. A writer that packs
@@ -82,8 +95,10 @@ void ProduceOperation::inspect(Node& node) {
     auto& topic = request_.topic_data[t];
     const TopicPartitions* found = by_id ? table->find(topic.topic_id) : table->find(topic.name);
     const bool writes = (by_id && found == nullptr) || may_.topic(by_id ? found->name : topic.name);
+    const bool acks_all = needs_all_acks(node, request_.acks, found);
     for (auto& data : topic.partition_data) {
       Item& item = items_.emplace_back();
+      item.append.acks_all = acks_all;
       item.topic = t;
       item.index = data.index;
       // The frame belongs to this connection until the run is over: stamping it in place is the
@@ -180,7 +195,6 @@ void ProduceOperation::check_batch(Node& node, Item& item) {
 
 void ProduceOperation::admit_batch(Item& item) {
   const auto view = *record::BatchView::parse(item.append.batch);
-  item.append.acks_all = request_.acks == kAcksAll;
   item.append.acks_none = request_.acks == 0;
   reactor_.stats->batches_in.add(1);
   reactor_.stats->records_in.add(static_cast<std::uint64_t>(view.count()));
@@ -279,15 +293,13 @@ void ProduceOperation::await_or_answer() {
   }
   // Forwarded batches keep their request open even so, which limits how many a client can send.
   if (request_.acks == 0) return forwarded_ > 0 ? reply_.hold(kept_bytes()) : answer_if_complete();
-  if (request_.acks == kAcksAll) {
-    for (std::size_t i = 0; i < items_.size(); ++i) {
-      Item& item = items_[i];
-      if (!item.fit || item.append.error != ErrorCode::kNone) continue;
-      if (!item.partition->await_committed(item.append.end_offset, reactor_.executor,
-                                           shared_from_this(), i)) {
-        item.waiting = true;
-        ++waiting_;
-      }
+  for (std::size_t i = 0; i < items_.size(); ++i) {
+    Item& item = items_[i];
+    if (!item.append.acks_all || !item.fit || item.append.error != ErrorCode::kNone) continue;
+    if (!item.partition->await_committed(item.append.end_offset, reactor_.executor,
+                                         shared_from_this(), i)) {
+      item.waiting = true;
+      ++waiting_;
     }
   }
   if (waiting_ == 0 && forwarded_ == 0) return answer();

@@ -56,7 +56,7 @@ class Uploader {
   std::uint64_t upload_count() const { return upload_count_.value(); }
 
   // Everything goes directly from now on. `done` runs when the followers have had the time to catch
-  // up, so that handing over the partitions loses no records that had acks=1.
+  // up, so that handing over the partitions cuts off no records that are on their way.
   void shut_down(io::Executor::Work done);
   void stop();
 

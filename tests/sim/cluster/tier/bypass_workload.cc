@@ -14,6 +14,8 @@
 #include "broker/replication/bucket/downloader.h"
 #include "broker/replication/bucket/uploader.h"
 #include "broker/tier/tiering.h"
+#include "common/wire/msg/produce_request.h"
+#include "common/wire/msg/produce_response.h"
 #include "tests/sim/cluster/operated_cluster.h"
 #include "tests/sim/cluster/share/txn_writer.h"
 #include "tests/sim/cluster/tier/tiered_workloads.h"
@@ -58,6 +60,7 @@ class BypassRun : private OperatedCluster {
     }
     const std::int32_t changes = change_count();
     check_savings();
+    check_leader_acks();
     for (int round = 0; round < 2 && !world.failed(); ++round) check_fault();
     expect(change_count() == changes, "a follower has left the ISR");
     for (const auto& each : writers_) each->finish();
@@ -171,6 +174,24 @@ class BypassRun : private OperatedCluster {
     }
     world.run_for(5s);
     watch(std::move(all), 5s);
+  }
+
+  // The followers have a record when it is acknowledged, even if the producer asks only the leader.
+  void check_leader_acks() {
+    asked = leader_of("cheap");
+    const base::Bytes bytes = make_value_batch({cluster.facts.new_value()}, 1'700'000'000'000, 10);
+    wire::ProduceRequest request{.acks = 1, .timeout_ms = 1900};
+    request.topic_data.push_back(
+        {.name = "cheap", .partition_data = {{.records = wire::Records::of(bytes)}}});
+    admin.insist<wire::ProduceResponse>(request, 9, [this](const wire::ProduceResponse& answer) {
+      const auto& result = answer.responses.at(0).partition_responses.at(0);
+      for (const auto& each : cluster.brokers) {
+        expect(result.error_code == wire::ErrorCode::kNone &&
+                   replica_on(*each, "cheap")->bounds().end.value() > result.base_offset,
+               "a replica lacks a record that was acknowledged with acks=1");
+      }
+      return true;
+    });
   }
 
   void check_fault() {
