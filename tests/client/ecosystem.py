@@ -108,7 +108,7 @@ def properties(folder, name, pairs):
 class Worker(Program):
     """One worker of a Connect cluster, with exactly-once sources."""
 
-    def __init__(self, node, folder, name, lib, replicas):
+    def __init__(self, node, folder, name, lib, replicas=1):
         self.port = free_port()
         path = properties(folder, name + ".properties", {
             "bootstrap.servers": node.bootstrap, "group.id": "connect", "listeners": f"http://127.0.0.1:{self.port}",
