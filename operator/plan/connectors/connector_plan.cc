@@ -124,6 +124,10 @@ class ConnectorPlan {
       if (secrets && secrets->write) add(*secrets->write);
       return obstacle;
     }
+    if (auto refusal = secrets_.revoked()) {
+      take_back_values();
+      return refusal;
+    }
     // A config that cannot be applied does not keep a connector from being stopped.
     const bool halts = have_.spec->state != connector_state::kRunning;
     if (auto pending = exists_ && halts ? reconcile_state() : std::nullopt) return pending;
@@ -299,6 +303,15 @@ class ConnectorPlan {
         is_within_ms_of_change(kTasksSettleMs))
       return Readiness::pending(reason::kStarting, "The connector has not created tasks yet.");
     return out;
+  }
+
+  // The connector goes before its keys, because its tasks hold the values and its stack traces may
+  // show them. Its offsets remain.
+  void take_back_values() {
+    if (exists_)
+      change_ = {{.what = "delete connector " + name_, .method = "DELETE", .path = path_}};
+    else if (auto write = secrets_.without(secrets_.unused(nullptr)))
+      add(std::move(*write));
   }
 
   // The tasks keep their old configs until the connector has run with the new one.

@@ -194,6 +194,27 @@ TEST_F(ConnectorPlans, RefuseUnusableSecrets) {
   EXPECT_THAT(workers.changes, ElementsAre("POST shop"));
 }
 
+// Goal: a policy takes a value back without showing it, and the connector returns with the Secret.
+TEST_F(ConnectorPlans, LoseTheValuesThatAPolicyForbids) {
+  workers.tasks_fail = true;
+  set_secret("hunter2");
+  have.withheld_secrets = {{"ca", "It is not listed."}};
+  run();
+  edit(R"({"secretConfig": {"new": {"name": "ca", "key": "k"}}})");
+  run(60'000);
+  EXPECT_TRUE(workers.connectors.contains("shop"));
+  workers.changes.clear();
+  have.withheld_secrets["db"] = "It is not listed.";
+  run(60'000);
+  EXPECT_EQ(reason(), "SecretRefused");
+  EXPECT_THAT(mounted_values(), IsEmpty());
+  have.withheld_secrets.clear();
+  edit(R"({"secretConfig": {"new": null}})");
+  run();
+  EXPECT_THAT(workers.changes, ElementsAre("DELETE shop", "POST shop"));
+  EXPECT_THAT(published, Not(HasSubstr("hunter2")));
+}
+
 // Goal: no trace is shown while the values that it must be cleaned of cannot be read.
 TEST_F(ConnectorPlans, ShowNoTraceWithoutTheMountedSecret) {
   workers.tasks_fail = true;

@@ -77,6 +77,10 @@ SecretDraft ConnectorSecrets::draft() const {
   return out;
 }
 
+std::string ConnectorSecrets::stem_of(const std::string& property) const {
+  return prefix_ + hash_of(property) + ".";
+}
+
 std::expected<std::string, Readiness> ConnectorSecrets::source_value(
     const SecretKeyRef& source) const {
   if (const auto at = have_.withheld_secrets.find(source.name); at != have_.withheld_secrets.end())
@@ -111,7 +115,7 @@ std::expected<ConnectorSecrets::Wanted, Readiness> ConnectorSecrets::wanted(
     if (size > kConnectorSecretsBytesMax)
       return std::unexpected(
           secret_refused("The values of spec.secretConfig are over 128 KiB in all.", false));
-    const std::string stem = prefix_ + hash_of(property) + ".";
+    const std::string stem = stem_of(property);
     std::string key = stem + std::to_string(next);
     for (const auto& [known, its_value] : own_) {
       if (known.starts_with(stem) && its_value == *value) key = known;
@@ -129,6 +133,16 @@ std::expected<ConnectorSecrets::Wanted, Readiness> ConnectorSecrets::wanted(
   secret.data[kSecretsVersionKey] = std::to_string(next);
   out.write = secret.change();
   return out;
+}
+
+std::optional<Readiness> ConnectorSecrets::revoked() const {
+  for (const auto& [property, source] : have_.spec->secret_config) {
+    if (!have_.withheld_secrets.contains(source.name)) continue;
+    const std::string stem = stem_of(property);
+    if (std::ranges::any_of(own_, [&](const auto& each) { return each.first.starts_with(stem); }))
+      return source_value(source).error();
+  }
+  return std::nullopt;
 }
 
 std::vector<std::string> ConnectorSecrets::unused(const Json& in_use) const {

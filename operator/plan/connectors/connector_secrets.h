@@ -41,6 +41,9 @@ class ConnectorSecrets {
   };
   std::expected<Wanted, Readiness> wanted(const Json& stored_config, base::WallMs now) const;
 
+  // Returns the refusal of a Secret that a policy forbids, if its property already has a value.
+  std::optional<Readiness> revoked() const;
+
   // Returns the connector's keys that `in_use` does not name, the oldest first.
   std::vector<std::string> unused(const Json& in_use) const;
   // Returns nothing if the Secret may not be written, or has none of these keys.
@@ -48,6 +51,7 @@ class ConnectorSecrets {
 
  private:
   SecretDraft draft() const;
+  std::string stem_of(const std::string& property) const;
   std::expected<std::string, Readiness> source_value(const SecretKeyRef& source) const;
 
   const ConnectorHave& have_;
