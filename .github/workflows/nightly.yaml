@@ -15,8 +15,8 @@ jobs:
         # A test compares this list with PARTS in tests/driver/budgets.py.
         part: [asan, asan-cluster, tsan, tsan-cluster, sanitized-operator, asan-unit, asan-operator-unit, clients,
                integrations, bucket-clients, features, faults, kube-lifecycle, kube-disruptions, kube-repairs,
-               kube-upgrades, kube-integrations, kube-recovery, kube-endurance, sim-storage, sim-cluster, arm64,
-               publishing, clang-tidy, alone]
+               kube-upgrades, kube-integrations, kube-connect, kube-recovery, kube-endurance, sim-storage,
+               sim-cluster, arm64, publishing, clang-tidy, alone]
     container:
       image: buildpack-deps:bookworm-scm
       options: --privileged --init --volume /tmp
