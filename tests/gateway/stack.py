@@ -81,7 +81,9 @@ class Stack:
 
     @functools.cached_property
     def secured(self) -> Secured:
-        return Secured(self, self.cleanups.enter_context(SecuredNode(self.world)))
+        # The administrator's connection must outlast the tests that do not use this node.
+        node = SecuredNode(self.world, {"connections.max.idle.ms": 24 * 3_600_000})
+        return Secured(self, self.cleanups.enter_context(node))
 
     def shared_gateways(self) -> list[Gateway]:
         """Returns the shared gateways that have been started."""
