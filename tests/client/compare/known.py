@@ -94,6 +94,14 @@ KNOWN = [
         ends_run=True,
     ),
     Known(
+        "appending an empty value to throttled replicas adds nothing in Moldau, and a comma in Apache Kafka",
+        r".*\.throttled\.replicas\.(Synonyms\..*\.)?Value",
+        r'".+,"',
+        r'".*[^,]"',
+        "DescribeConfigs.*",
+        ends_run=True,
+    ),
+    Known(
         "Apache Kafka cannot delete a share group in whose state a topic has no partitions",
         r"Results\.0\.ErrorCode",
         '"UNKNOWN_SERVER_ERROR"',

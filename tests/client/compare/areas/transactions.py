@@ -28,6 +28,7 @@ class Producer:
     within: set[Place] = dataclasses.field(default_factory=set)
     written: set[Place] = dataclasses.field(default_factory=set)  # The current transaction has written to these.
     has_group: bool = False
+    ended_at: int = 0  # Batches with this timestamp or an earlier one belong to transactions that have ended.
 
 
 class Transactions:
@@ -83,7 +84,7 @@ class Transactions:
             self.close(producer)
 
     def close(self, producer: Producer) -> None:
-        producer.has_group = False
+        producer.has_group, producer.ended_at = False, self.time
         producer.within, producer.written = set(), set()
 
     def add(self, producer: Producer, place: Place | None = None) -> Steps:
@@ -149,7 +150,9 @@ class Transactions:
         if producer.written:
             place = self.rng.choice(sorted(producer.written))
             batch = self.batch(producer, place, max(0, producer.next.get(place, 0) + self.rng.choice([5, -1, -2])))
-            yield from self.send(producer, place, batch)
+            # Moldau refuses a repeat of an epoch's first batch after its transaction. Apache Kafka acknowledges it.
+            if batch["producer"][2] > 0 or batch["time"] > producer.ended_at:
+                yield from self.send(producer, place, batch)
         elif not producer.is_new:
             place = self.place()
             yield from self.send(producer, place, self.batch(producer, place, producer.next.get(place, 0)))
