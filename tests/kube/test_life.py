@@ -289,7 +289,7 @@ def wrong_values(schema, path):
     elif kind == "string":
         yield path, 5
         if "pattern" in schema:
-            yield path, " wrong!"
+            yield path, " wrong$"
         if "enum" in schema:
             yield path, "wrong"
         if "maxLength" in schema and schema["maxLength"] < 5000:
