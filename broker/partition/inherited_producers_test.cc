@@ -80,6 +80,19 @@ TEST_F(InheritedProducers, TakeOlderEpochsFromTheCoordinator) {
   EXPECT_EQ(mark(2, 2), kTransactionCoordinatorFenced);
 }
 
+// Goal: an election between a batch's verification and its append does not end the producer.
+TEST_F(InheritedProducers, RetryABatchWhoseVerificationAnElectionInterrupts) {
+  base::Bytes bytes = test::batch_bytes({.epoch = 5, .transactional = true});
+  PartitionTxns& txns = leader().partition->txns;
+  BatchAppend batch{.batch = bytes};
+  batch.guard = txns.begin_verification(base::ProducerId(1), base::ProducerEpoch(5));
+  elect_and_open(1);
+  leader().partition->append(batch, 1000);
+  txns.end_verification(base::ProducerId(1), *batch.guard);
+  EXPECT_EQ(batch.error, kNotEnoughReplicas);
+  EXPECT_EQ(write(5, 0), kNone);
+}
+
 // Goal: a reused epoch is not deduplicated against the old batches, also after a marker in it.
 TEST_F(InheritedProducers, ForgetTheSequencesOfAReusedEpoch) {
   inherit();

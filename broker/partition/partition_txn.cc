@@ -227,8 +227,10 @@ bool PartitionTxns::admit(LockedPartition& locked, const record::BatchView& batc
     if (append.guard && guards(locked).is_whole(batch.producer_id(), *append.guard)) return true;
     if (MUTANT("txn-begins-unverified")) return true;
     verdict.kind = ProducerVerdict::Kind::kRefused;
-    verdict.error = ErrorCode::kInvalidTxnState;
-    verdict.message = "the batch is not part of an open transaction";
+    // A repeated marker or an election also breaks a guard. The client's retry is verified anew.
+    verdict.error = append.guard ? ErrorCode::kNotEnoughReplicas : ErrorCode::kInvalidTxnState;
+    verdict.message = append.guard ? "a marker or an election interrupted the batch's verification"
+                                   : "the batch is not part of an open transaction";
   }
   if (verdict.kind != ProducerVerdict::Kind::kRefused) return true;
   append.error = verdict.error;

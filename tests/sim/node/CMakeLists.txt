@@ -6,7 +6,7 @@ moldau_library(sim_node
   DEPS sim_world sim_disk controller controller_rules broker)
 moldau_test(sim_node_test
   SOURCES leftovers_test.cc made_topics_test.cc node_test.cc pipelined_txn_test.cc recalled_session_test.cc
-    session_test.cc txn_test.cc
+    repeated_marker_test.cc session_test.cc txn_test.cc
   DEPS sim_node host_allocator
   FIRST sim_world sim_disk ${moldau_data_path} sim_node)
 
