@@ -61,7 +61,7 @@ ErrorCode GroupShard::check_producer(const GroupRequest& request) {
   const auto* commit = std::get_if<group::CommitOffsets>(&request);
   if (commit == nullptr || !commit->producer) return ErrorCode::kNone;
   const group::Producer& producer = *commit->producer;
-  // A repeated marker or an election also breaks the guard. The client's retry is verified anew.
+  // A repeated marker or an election also breaks the guard. The client's retry is verified again.
   if (commit->guard && !partition_->txns.is_verified(producer.id, *commit->guard) &&
       !MUTANT("group-commits-after-the-end")) {
     return ErrorCode::kCoordinatorLoadInProgress;

@@ -227,7 +227,7 @@ bool PartitionTxns::admit(LockedPartition& locked, const record::BatchView& batc
     if (append.guard && guards(locked).is_whole(batch.producer_id(), *append.guard)) return true;
     if (MUTANT("txn-begins-unverified")) return true;
     verdict.kind = ProducerVerdict::Kind::kRefused;
-    // A repeated marker or an election also breaks a guard. The client's retry is verified anew.
+    // A repeated marker or an election also breaks a guard. The client's retry is verified again.
     verdict.error = append.guard ? ErrorCode::kNotEnoughReplicas : ErrorCode::kInvalidTxnState;
     verdict.message = append.guard ? "a marker or an election interrupted the batch's verification"
                                    : "the batch is not part of an open transaction";
