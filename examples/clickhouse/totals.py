@@ -18,7 +18,8 @@ from chdb.session import Session
 HERE = Path(__file__).resolve().parent
 PROBLEMS = """
     SELECT format('skipped a record that is not an order: partition={} offset={}', partition, offset) FROM skipped
-    UNION ALL SELECT arrayJoin(exceptions.text) FROM system.kafka_consumers
+    UNION ALL
+    SELECT format('{}: {}', table, extract(arrayJoin(exceptions.text), '^[^\\n]*')) FROM system.kafka_consumers
 """
 
 

@@ -14,7 +14,8 @@ from harness.suite import Suite
 from harness.wait import until
 
 EXAMPLES = ("ClickHouse", "Flink", "Spark batch", "Spark streaming")
-NOT_ORDERS = ["mallory this is not JSON", 'mallory {"item": "tea"}', 'mallory {"item": "tea", "cents": "many"}']
+NOT_ORDERS = ["mallory this is not JSON", 'mallory {"item": "tea"}', 'mallory {"item": "tea", "cents": "many"}',
+              'mallory [{"item": "tea", "cents": 1}, {"item": "tea", "cents": 20}]', 'mallory {"cents": true}']
 # These patterns match a customer's new totals. Flink's -U lines, which withdraw the old ones, do not match.
 TOTALS = {"ClickHouse": r"│ (\w+) +│ +(\d+) │ +(\d+) │", "Flink": r"\+[IU]\[(\w+), (\d+), (\d+)\]"}
 ABORT = """
@@ -63,11 +64,11 @@ def follows_the_topic(name: str, setup: Setup) -> None:
     abort_an_order(setup)
     setup.produce(LATER_ORDER)
     engine.until("it added the later order", lambda: totals()["bob"] != (1, 300))
-    engine.until("it reported the bad records", lambda: len(skipped()) >= 4)
+    engine.until("it reported the bad records", lambda: len(skipped()) >= 6)
     engine.stop()
     until("Ctrl-C ended all of its processes", 60, lambda: not is_running(engine.process.pid))
     equal(totals(), {"alice": (2, 975), "bob": (2, 1000)}, "the last totals")
-    equal(skipped(), [0, 1, 2, 8], "the offsets of the skipped records")
+    equal(skipped(), [0, 1, 2, 3, 4, 10], "the offsets of the skipped records")
     check(engine.process.returncode in (0, 130), engine.report(f"it exited with {engine.process.returncode}"))
     check(not re.search("Traceback|Exception|ERROR", engine.out.read_text() + engine.errors()),
           engine.report("it printed an error"))
