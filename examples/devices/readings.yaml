@@ -1,5 +1,5 @@
 # Appends the topic "readings" to an Iceberg table. The worker is that of ../iceberg/connect.yaml.
-# run.py fills in the warehouse.
+# run.py fills in the warehouse, and turns two dollar signs into one.
 apiVersion: moldau.dev/v1
 kind: Connector
 metadata:
@@ -12,7 +12,10 @@ spec:
     key.converter: org.apache.kafka.connect.storage.StringConverter
     value.converter: org.apache.kafka.connect.json.JsonConverter
     value.converter.schemas.enable: "false"
-    # A reading that is not JSON is logged and skipped.
+    # A reading that is not JSON, or whose numbers are not numbers, is logged and skipped.
+    transforms: types
+    transforms.types.type: org.apache.kafka.connect.transforms.Cast$$Value
+    transforms.types.spec: celsius:float64,sequence:int64
     errors.tolerance: all
     errors.log.enable: "true"
     iceberg.catalog.type: hadoop

@@ -71,9 +71,10 @@ def listens_only_on_loopback(demo: Demo) -> None:
 
 
 def sql_matches_the_readings(demo: Demo) -> None:
-    """The test's own device has known readings. A thermostat's rows must be its first records, without gaps."""
+    """The test's own device has known readings after a bad one. A thermostat's rows must be its first records."""
     readings = ({"device": "cellar", "sequence": number, "celsius": 10.0 + number} for number in range(6))
-    mosquitto.publish(demo.port + 3, "devices/cellar/readings", map(json.dumps, readings))
+    bad = '{"device": "cellar", "celsius": "hot"}'
+    mosquitto.publish(demo.port + 3, "devices/cellar/readings", [bad, *map(json.dumps, readings)])
     demo.await_output(r"cellar\W+6\W+12\.5 ")
     rows = demo.query("SELECT device, sequence, celsius, heating FROM home.readings ORDER BY sequence")
     lines = run([demo.binaries / "moldau", "consume", "readings", "-e", "-b", f"127.0.0.1:{demo.port + 4}"]).out
