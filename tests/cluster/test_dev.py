@@ -83,6 +83,10 @@ def lose_controllers(dev):
     until("health names both", 30, lambda: names_both((dev.finding("no-controller") or {}).get("message", "")))
     status = dev.attempt("quorum", "status")
     check(status.returncode == 1 and names_both(status.stderr) and "Admin/" not in status.stderr, status.stderr)
+    dev.dev("kill", "broker", "2")
+    restart = subprocess.run([dev.binary, "dev", "restart", "broker", "2", "--timeout", "1s", "--data-dir", dev.data],
+                             capture_output=True, text=True, timeout=60)
+    check(restart.returncode == 1 and re.search(r"is not ready after 1s: \w", restart.stderr), restart.stderr)
     dev.dev("restart", "controller", str(other), "--no-wait")
     dev.dev("restart", "controller", str(leader))
     dev.await_healthy()

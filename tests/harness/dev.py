@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -53,7 +54,10 @@ class Dev(Moldau):
         """Runs a command such as `moldau dev kill broker 2`."""
         result = subprocess.run([self.binary, "dev", *words, "--data-dir", self.data], stdin=subprocess.DEVNULL,
                                 capture_output=True, text=True, timeout=scaled(self.command_timeout))
-        equal(result.returncode, 0, f"moldau dev {' '.join(words)}: {result.stdout}{result.stderr}")
+        # The log that a hint names is removed with the test's folder, so the failure shows its end.
+        logs = "".join(Path(path).read_text(errors="replace")[-6000:]
+                       for path in re.findall(r"^hint: see (\S+\.log)$", result.stderr, re.MULTILINE))
+        equal(result.returncode, 0, f"moldau dev {' '.join(words)}: {result.stdout}{result.stderr}{logs}")
         return result.stdout
 
     def create_topic(self, topic: str, partitions: int, replicas: int) -> None:

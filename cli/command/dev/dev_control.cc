@@ -147,7 +147,8 @@ void wait_until_ready(const ControlOptions& options, const DevMember& before) {
   while (true) {
     const DevMember now = look_again(options, before);
     const bool fresh = now.process && now.process != before.process;
-    if (fresh && ask_readiness(now.http, kProbePatience).ready) return;
+    const Readiness readiness = fresh ? ask_readiness(now.http, kProbePatience) : Readiness{};
+    if (readiness.ready) return;
     seen = seen || fresh;
     if (seen && !fresh) {
       throw Failure(fmt::format("{} exited again\n{}", now.title(), texts::end_of_file(now.log, 5)),
@@ -155,7 +156,9 @@ void wait_until_ready(const ControlOptions& options, const DevMember& before) {
     }
     pause_or_give_up(
         until,
-        fmt::format("{} is running, but is not ready after {}", now.title(), options.timeout), now);
+        fmt::format("{} is running, but is not ready after {}: {}", now.title(), options.timeout,
+                    readiness.why_not.empty() ? "it does not answer" : readiness.why_not),
+        now);
   }
 }
 
