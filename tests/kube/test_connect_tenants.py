@@ -5,7 +5,7 @@ from pathlib import Path
 
 from harness.checks import check, equal
 from kube import kafka_image
-from kube.connect import SINK, SOURCE, Kcat, Workers, said
+from kube.connect import SINK, SOURCE, Kcat, Workers, said, share_secret
 from kube.steps import create_cluster, expect, patch, try_client
 from kube.test_connect_long import QUICK_JAVA, QUICK_START, STRINGS, load_converter
 from kube.test_gateway import Caller
@@ -97,7 +97,36 @@ def check_revocation(workers: Workers, home: str, kcat: Kcat, lines: list[str]) 
     equal(len(kcat.read(TOPIC)), len(lines) + 1, "the records")
 
 
-def check_policy(world: World, home: str) -> None:
+def check_forbidden_secret(workers: Workers, kcat: Kcat, lines: list[str]) -> None:
+    """A connector and its values go when the policy forbids their Secret. It continues once that is allowed again."""
+    world, home = workers.world, workers.namespace
+    world.topic(home, "demo", "shop.lines", 1, 1)
+    share_secret(world, home, "source", file=FILE)
+    patch(world, home, {"connectPolicy": {"secretNames": ["source"]}})
+    workers.apply_connector("source", SOURCE, {"topic": "shop.lines"},
+                            secretConfig={"file": {"name": "source", "key": "file"}})
+    workers.patch(replicas=1, jvmOptions=[QUICK_JAVA],
+                  config={"key.converter": STRINGS, "value.converter": STRINGS, "offset.flush.interval.ms": 1000,
+                          "offset.storage.partitions": 2, **QUICK_START})
+    workers.await_ready()
+    kcat.await_count("shop.lines", len(lines))
+    end = [{"partition": {"filename": FILE}, "offset": {"position": Path(kafka_image.LICENSE).stat().st_size}}]
+    workers.wait("the source commits", lambda: workers.rest("GET", "/connectors/source/offsets")["offsets"] == end)
+
+    def has_value() -> bool:
+        return FILE in world.secret(home, "narrow-connect-secrets").values()
+    check(has_value(), "the workers' Secret lacks the connector's value")
+    patch(world, home, {"connectPolicy": {"secretNames": []}})
+    expect(said(workers.await_connector("source", "SecretRefused"))[2], "does not list the Secret source")
+    workers.wait("the value is gone", lambda: not has_value())
+    equal(workers.rest("GET", "/connectors/source"), None, "the connector with a forbidden Secret")
+    patch(world, home, {"connectPolicy": {"secretNames": ["source"]}})
+    workers.await_connector("source")
+    equal(workers.rest("GET", "/connectors/source/offsets")["offsets"], end, "the offsets")
+    equal(kcat.read("shop.lines"), lines, "the records")
+
+
+def check_policy(world: World, home: str, kcat: Kcat, lines: list[str]) -> None:
     """A policy takes the rights of an administrator's Connect away, and admits a restricted one."""
     wide, narrow = Workers(world, home, "wide"), Workers(world, home, "narrow")
     wide.apply(replicas=0, acls={"admin": True})
@@ -107,6 +136,7 @@ def check_policy(world: World, home: str) -> None:
     wide.wait("its User is gone", lambda: not world.api.get("User", "wide-connect", home))
     narrow.apply(replicas=0, restricted=True, acls={"produce": ["shop.*"]})
     narrow.await_ready()
+    check_forbidden_secret(narrow, kcat, lines)
     narrow.patch(template={"pod": {"volumes": [{"name": "key", "secret": {"secretName": "demo-authority"}}]}})
     await_refusal(narrow, "NotAllowed", "spec.template.pod")
 
@@ -124,7 +154,7 @@ def connect_tenants(world: World, namespace: str) -> None:
         start_within_grant(workers, namespace)
         check_connectors(workers, namespace, kcat, lines)
         check_revocation(workers, namespace, kcat, lines)
-    check_policy(world, namespace)
+    check_policy(world, namespace, kcat, lines)
 
 
 CONNECT_TENANTS = (("connect-tenants", connect_tenants),)
