@@ -28,7 +28,7 @@ moldau_library(cli
     command/links/link_settings.cc command/links/link_status.cc command/links/link_text.cc
     command/links/link_waits.cc command/records/consume.cc command/records/consume_plan.cc
     command/records/consume_queue.cc command/records/consume_topics.cc command/records/open_transaction.cc
-    command/records/pipe_reader.cc command/records/record_output.cc
+    command/records/pipe_reader.cc command/records/queue_end.cc command/records/record_output.cc
     command/records/line_input.cc command/records/printer.cc command/records/produce.cc
     command/records/produce_input.cc command/records/topic_copy.cc command/records/topic_selection.cc
     command/records/record_encoder.cc command/records/registry_link.cc command/records/schema.cc
@@ -48,7 +48,8 @@ moldau_program(moldau SOURCES main.cc DEPS cli host_allocator FIRST ${moldau_dat
 moldau_test(cli_test
   SOURCES command/arguments_test.cc command/completion_test.cc command/output_test.cc command/progress_test.cc
     command/cluster/copying_test.cc command/cluster/top_rates_test.cc command/records/line_input_test.cc
-    command/records/pipe_reader_test.cc command/records/record_output_test.cc command/groups/group_text_test.cc
+    command/records/pipe_reader_test.cc command/records/queue_end_test.cc command/records/record_output_test.cc
+    command/groups/group_text_test.cc
     command/links/link_settings_test.cc command/links/link_text_test.cc command/links/link_waits_test.cc
     command/security/acl_checks_test.cc command/security/acl_options_test.cc command/security/profile_test.cc
     command/security/quota_setting_test.cc command/topics/topic_lookup_test.cc ${bucket_tests}

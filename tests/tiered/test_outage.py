@@ -157,6 +157,24 @@ def bucket_does_not_answer(sites: TieredSites) -> None:
     reader.read(cold)
 
 
+def queue_waits_for_the_bucket(sites: TieredSites) -> None:
+    """The broker answers without records meanwhile, which `consume -e` must not take for the end."""
+    minio = sites.start_minio()
+    proxy = sites.start_proxy(minio)
+    node = sites.new_moldau({**PROMPT_MOLDAU, **minio.settings(through=proxy)})
+    node.start()
+    commands = sites.commands(node.bootstrap)
+    jobs = Events(commands, "jobs", *TIERED)
+    jobs.write(1000)
+    jobs.await_upload()
+    words = ("consume", "jobs", "-g", "workers", "--queue", "--from", "beginning", "-e", "-f", "%o")
+    proxy.set(refused=1, only="GET")
+    said = commands.run(*words, "--timeout", "3s", code=1)
+    check("do not deliver the remaining 1,000 records of group workers" in said, said)
+    proxy.set(delay=3, only="GET")
+    equal(sorted(map(int, commands.run(*words).split())), list(range(1000)), "the offsets")
+
+
 def bucket_is_unreliable_while_leaders_die(sites: TieredSites) -> None:
     minio = sites.start_minio()
     proxy = sites.start_proxy(minio)
@@ -180,5 +198,7 @@ def run_outage(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "outage: the tools name a bucket that was killed, and clients go on", bucket_is_killed, long=True)
     sites.run(suite, "outage: a broker starts without its bucket", broker_starts_without_its_bucket, long=True)
     sites.run(suite, "outage: a silent bucket does not hold up other topics", bucket_does_not_answer, long=True)
+    sites.run(suite, "outage: a queue does not end while it waits for the bucket", queue_waits_for_the_bucket,
+              long=True)
     sites.run(suite, "outage: nothing is lost with an unreliable bucket and dying leaders",
               bucket_is_unreliable_while_leaders_die, long=True)

@@ -11,8 +11,7 @@
 
 #include "cli/client/cluster.h"
 #include "cli/client/interrupt.h"
-#include "cli/client/offsets.h"
-#include "cli/command/records/open_transaction.h"
+#include "cli/command/records/queue_end.h"
 #include "cli/command/topics/topic_lookup.h"
 #include "common/admin/configs.h"
 #include "common/admin/share_groups.h"
@@ -64,6 +63,8 @@ class QueuePrinter {
     accepted_count_ += count;
     consumer_.accept(count);
   }
+
+  std::int64_t accepted_count() const { return accepted_count_; }
 
   void finish() {
     accept(Reach::kRead);
@@ -133,27 +134,6 @@ void warn_of_skipped(const std::string& group, const std::vector<client::TopicIn
   context.remark("hint: `moldau group seek` moves it back, and a new group takes --from beginning");
 }
 
-// A group that reads only committed records gets none from behind an open transaction.
-void warn_of_open_transactions(const std::string& group, const std::vector<std::string>& names,
-                               Context& context) {
-  Cluster& cluster = context.cluster();
-  const auto configs = cluster.run(admin::describe_configs(
-      cluster.client(), {admin::ConfigResource::Kind::kGroup, group}, {"share.isolation.level"}));
-  if (configs && configs->size() == 1 && configs->front().value != "read_committed") return;
-  for (const std::string& name : names) {
-    const client::TopicInfo topic = cluster.topic(name);
-    const client::Offsets ends = list_all_offsets(cluster, topic, kLatest, false);
-    const client::Offsets stable = list_all_offsets(cluster, topic, kLatest, true);
-    for (std::size_t i = 0; i < ends.size(); ++i) {
-      if (stable[i] >= ends[i]) continue;
-      context.remark(
-          fmt::format("warning: {}, so a group with read_committed gets no later records",
-                      open_transaction_text(cluster, topic, static_cast<std::int32_t>(i),
-                                            stable[i].value_or(0))));
-    }
-  }
-}
-
 // The group would wait for a topic that does not exist, so that is an error here.
 void prepare_queues(const ConsumeOptions& options, const std::vector<std::string>& names,
                     Context& context) {
@@ -182,9 +162,11 @@ void consume_queue(const ConsumeOptions& options, TopicSelection& selection, Pri
   const DelayedSigpipe until_the_group_is_left;
   QueuePrinter queue(consumer, printer, context);
   const RecordOutput& output = printer.output();
+  QueueEnd end(cluster, options.group);
   const auto is_done = [&] {
     return output.empty() && (!output.has_unread_records() || output.is_reader_gone({})) &&
-           (printer.enough() || (options.exit_at_end && consumer.is_drained()));
+           (printer.enough() || (options.exit_at_end && end.is_reached(consumer, selection.topics(),
+                                                                       queue.accepted_count())));
   };
   try {
     while (!interrupted() && !is_done()) {
@@ -209,8 +191,8 @@ void consume_queue(const ConsumeOptions& options, TopicSelection& selection, Pri
   if (interrupted()) output.wait_shortly_for_reader();
   queue.finish();
   Cluster::value_of(cluster.run(consumer.close()));
-  if (!interrupted() && !printer.enough())
-    warn_of_open_transactions(options.group, selection.topics(), context);
+  if (interrupted() || printer.enough()) return;
+  for (const std::string& text : end.warnings()) context.remark("warning: " + text);
 }
 
 }  // namespace cli

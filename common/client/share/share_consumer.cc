@@ -213,6 +213,18 @@ bool ShareConsumer::is_drained() const {
          });
 }
 
+void ShareConsumer::expect_records() {
+  for (auto& [id, leader] : leaders_) leader.empty_for = {};
+}
+
+bool ShareConsumer::reads(const std::string& topic, std::int32_t partition) const {
+  return std::ranges::any_of(member_.assignment(), [&](const auto& each) {
+    const auto found = topics_.find(each.first);
+    return found != topics_.end() && found->second.name == topic &&
+           std::ranges::count(each.second, partition) > 0;
+  });
+}
+
 io::Task<Try<void>> ShareConsumer::close() {
   std::optional<ShareSession::Unacknowledged> all;
   for (auto& [id, leader] : leaders_) {

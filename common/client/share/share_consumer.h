@@ -48,6 +48,11 @@ class ShareConsumer {
   io::Task<Try<void>> keep_locks();
   // Returns whether the member has partitions, and none of them has had a record for a while.
   bool is_drained() const;
+  // Restarts the wait of is_drained().
+  void expect_records();
+  const std::string& member_id() const { return member_.id(); }
+  // Returns whether the partition is assigned to this member.
+  bool reads(const std::string& topic, std::int32_t partition) const;
   // Sends the last acknowledgements, releases all other records, and leaves the group. It fails if
   // accepted records may be delivered again.
   io::Task<Try<void>> close();

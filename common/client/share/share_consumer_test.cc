@@ -221,6 +221,10 @@ TEST_F(ShareConsumerTest, IsDrainedAfterEmptyPolls) {
     poll();
   }
   EXPECT_TRUE(consumer.is_drained());
+  EXPECT_TRUE(consumer.reads("t", 0));
+  EXPECT_FALSE(consumer.reads("t", 7));
+  consumer.expect_records();
+  EXPECT_FALSE(consumer.is_drained());
 }
 
 // Goal: a partition that stays without a leader ends the reading after the client's timeout.
