@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/client/offsets.h"
+#include "cli/command/context.h"
 #include "cli/command/records/open_transaction.h"
 #include "common/admin/configs.h"
 #include "common/cli/table.h"
