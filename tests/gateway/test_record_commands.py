@@ -202,6 +202,18 @@ def a_queue_keeps_its_locks_while_its_output_blocks(stack: Stack) -> None:
         equal((sorted(got + command.lines()), command.wait(), command.said()), (values, 0, ""), "the result")
 
 
+def a_queue_says_what_another_member_holds(stack: Stack) -> None:
+    values = filled(stack, "shared", 1000)
+    words = ["consume", "shared", "-g", "shared", "--queue", "--from", "beginning", "-e"]
+    with Running(stack.commands, *words) as holder:
+        got = holder.read()
+        with Running(stack.commands, *words) as other:
+            got += other.lines()
+            equal(other.wait(), 0, "the exit status")
+            check("warning: group shared still has" in other.said(), other.said())
+        equal((sorted(got + holder.lines()), holder.wait(), holder.said()), (values, 0, ""), "the result")
+
+
 def an_open_transaction_is_named(stack: Stack) -> None:
     filled(stack, "held", 2)
     with transaction(stack, "held", "inside"):
@@ -333,7 +345,7 @@ def run_record_commands(suite: Suite, stack: Stack) -> None:
              a_copy_resumes_exactly, a_copy_keeps_records_that_fit_only_with_their_codec,
              a_position_survives_added_partitions, a_terminal_shows_progress_and_the_quota,
              doubtful_input_gets_a_warning, a_signal_ends_a_blocked_report,
-             *[a_queue_keeps_its_locks_while_its_output_blocks] * stack.long]
+             a_queue_says_what_another_member_holds, *[a_queue_keeps_its_locks_while_its_output_blocks] * stack.long]
     named = [(f"record commands: {test.__name__.replace('_', ' ')}", functools.partial(test, stack)) for test in tests]
     if any(suite.wants(name) for name, _ in named):
         check(stack.commands, "the node has not started")

@@ -32,16 +32,25 @@ bool QueueEnd::is_reached(client::ShareConsumer& consumer, const std::vector<std
   const admin::ShareWindows windows = cluster_.run(admin::describe_share_windows(kafka, group));
   // A request that is under way may just have acquired records.
   std::int64_t count = windows.held_by_members()[consumer.member_id()];
+  std::int64_t unfinished_count = 0;
   for (const auto& [where, partition] : group.partitions) {
+    if (std::ranges::count(topics, where.first) == 0) continue;
+    const auto found = open.find(where);
+    const auto stable = found == open.end() ? std::nullopt : std::optional(found->second);
+    unfinished_count += undelivered_count(partition, {}, stable);
     const admin::ShareWindow* window = windows.find(where);
     // Apache Kafka does not say which records other members hold.
     if (!consumer.reads(where.first, where.second) || (!window && windows.errors.empty())) continue;
-    const auto stable = open.find(where);
-    count += undelivered_count(partition, window ? window->counts : admin::InFlightCounts(),
-                               stable == open.end() ? std::nullopt : std::optional(stable->second));
+    count +=
+        undelivered_count(partition, window ? window->counts : admin::InFlightCounts(), stable);
   }
   const auto& errors = windows.errors.empty() ? group.errors : windows.errors;
   if (count == 0) {
+    if (unfinished_count > 0) {
+      warnings_.push_back(
+          fmt::format("group {} still has {}, which can be with other members or delayed",
+                      escape_control(group_), counted(unfinished_count, "unfinished record")));
+    }
     if (auto stall = windows.stall()) warnings_.push_back(std::move(*stall));
     if (!errors.empty()) warnings_.push_back("records may remain: " + errors.front().what);
     return true;
