@@ -211,6 +211,8 @@ def a_queue_says_what_another_member_holds(stack: Stack) -> None:
             got += other.lines()
             equal(other.wait(), 0, "the exit status")
             check("warning: group shared still has" in other.said(), other.said())
+        filled(stack, "unshared", 1, size=1)
+        equal(stack.commands.run("consume", "unshared", *words[2:]).split(), ["0"], "another topic of the group")
         equal((sorted(got + holder.lines()), holder.wait(), holder.said()), (values, 0, ""), "the result")
 
 

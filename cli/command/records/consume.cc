@@ -120,7 +120,7 @@ void add_consume_command(CLI::App& root, Context& context) {
       ->type_name("N")
       ->check(CLI::Range(std::int64_t{0}, INT64_MAX));
   command->add_flag("-e,--exit-at-end", options->exit_at_end,
-                    "Exit at the current end of each partition");
+                    "Exit at the current end of each partition, or when a queue is empty");
   command
       ->add_option("-f,--format", options->format,
                    "Print text (default), json, csv, or a format string with the fields below")

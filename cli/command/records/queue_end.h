@@ -17,12 +17,23 @@
 
 namespace cli {
 
+struct OpenTransaction {
+  std::int64_t offset = 0;  // It is the partition's last stable offset.
+  std::string text;
+};
+using OpenTransactions = std::map<admin::TopicPartition, OpenTransaction>;
+
 // Returns how many records a partition still has to deliver. An open transaction hides those from
 // `stable_offset` on. The result is 0 if records are locked or delayed, because the others may have
 // to wait for them.
 std::int64_t undelivered_count(const admin::PartitionLag& partition,
                                const admin::InFlightCounts& in_flight,
                                std::optional<std::int64_t> stable_offset);
+
+// Returns warnings about the records that the group has not finished. Those of a partition without
+// a start offset are skipped on purpose if the group `starts_at_end`.
+std::vector<std::string> explain_remainder(const admin::Group& group, const OpenTransactions& open,
+                                           bool starts_at_end);
 
 class QueueEnd {
  public:
@@ -36,9 +47,10 @@ class QueueEnd {
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
-  // Returns the last stable offsets of the partitions in which a transaction holds the group back.
-  std::map<admin::TopicPartition, std::int64_t> find_open_transactions(
-      const std::vector<std::string>& topics);
+  // Returns a config of the group, or nothing if the user may not read it.
+  std::optional<std::string> setting(const std::string& name);
+  // Returns the transactions that can hold the group back.
+  OpenTransactions find_open_transactions(const std::vector<std::string>& topics);
 
   Cluster& cluster_;
   const std::string group_;

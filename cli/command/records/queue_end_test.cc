@@ -27,5 +27,33 @@ TEST(UndeliveredCount, IsZeroWhileRecordsAreHeld) {
   EXPECT_EQ(undelivered_count(kBehind, {.archiving = 1}, std::nullopt), 0);
 }
 
+admin::Group group_with(admin::PartitionLag partition) {
+  return {.name = "g", .partitions = {{{"t", 0}, partition}}};
+}
+
+// Goal: only a finished queue ends without a warning.
+TEST(ExplainRemainder, CountsUnfinishedRecords) {
+  EXPECT_TRUE(explain_remainder(group_with({.committed = 100, .end = 100}), {}, false).empty());
+  EXPECT_EQ(explain_remainder(group_with(kBehind), {}, false).at(0),
+            "group g still has 85 unfinished records; `moldau group describe` shows why");
+}
+
+// Goal: a partition that has no lag because nobody has read it does not pass for an empty one.
+TEST(ExplainRemainder, CountsPartitionsWithoutAStartOffset) {
+  EXPECT_EQ(explain_remainder(group_with({.end = 100}), {}, false).at(0),
+            "records may remain: other members of group g have not begun to read 1 partition");
+  EXPECT_TRUE(explain_remainder(group_with({.end = 100}), {}, true).empty());
+  EXPECT_TRUE(explain_remainder(group_with({.end = 0}), {}, false).empty());
+}
+
+// Goal: a transaction is named only if the group has not read past it.
+TEST(ExplainRemainder, NamesATransactionThatHoldsTheGroupBack) {
+  const OpenTransactions open{{{"t", 0}, {10, "it is open"}}};
+  EXPECT_EQ(
+      explain_remainder(group_with(kBehind), open, false),
+      std::vector<std::string>{"it is open, so a group with read_committed gets no later records"});
+  EXPECT_TRUE(explain_remainder(group_with({.committed = 100, .end = 100}), open, false).empty());
+}
+
 }  // namespace
 }  // namespace cli
