@@ -141,7 +141,9 @@ class BalanceRun {
       default:
         // A broker that is new joins; else those that are down come back, so that moves can begin.
         if (joined_ < static_cast<std::int32_t>(cluster_.brokers.size())) {
-          return cluster_.brokers[static_cast<std::size_t>(joined_++)]->start();
+          BrokerMachine& next = *cluster_.brokers[static_cast<std::size_t>(joined_++)];
+          if (!next.up()) next.start();  // Healing the cluster starts the new brokers too.
+          return;
         }
         return mend();
     }
