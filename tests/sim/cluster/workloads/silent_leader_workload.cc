@@ -175,6 +175,9 @@ class SilentLeaderRun {
     if (!admin_.create({.name = kTopic, .partitions = kPartitions})) return;
     for (int round = 0; round < kRounds && !world_.failed(); ++round) {
       if (!settled()) return no_progress("not all replicas are in sync");
+      // An election of a preferred leader during the round would refuse the stream's records.
+      if (!world_.run_until([&] { return do_preferred_replicas_lead(); }, seconds(60)))
+        return no_progress("the preferred leaders are not elected");
       world_.run_for(milliseconds(500));  // until all brokers have heard of that
       silence_one();
       world_.run_for(broker::Recall::kPause);
@@ -188,6 +191,11 @@ class SilentLeaderRun {
     return world_.run_until(
         [&] { return cluster_.everybody_serves() && cluster_.fully_replicated(kTopic); },
         seconds(60));
+  }
+  bool do_preferred_replicas_lead() const {
+    const meta::ImagePtr image = cluster_.image();
+    return std::ranges::all_of(image->topic(kTopic)->partitions,
+                               [](const auto& each) { return each.leader == each.replicas[0]; });
   }
   std::int32_t leader_of(std::int32_t partition) const {
     return cluster_.image()
