@@ -131,7 +131,9 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
                         static_cast<std::uint64_t>(offset));
   }
   if (offset < committed_before) wrong("is behind what its member committed,", committed_before);
-  if (offset < before && !may_be_lowered_[place].contains(before))
+  // A provisional offset is shown as the log's start only until records are deleted from there.
+  // Once both offsets are below the start, a consumer reads the same from either.
+  if (offset < before && before >= view.start && !may_be_lowered_[place].contains(before))
     wrong("was rewound from", before);
   if (offset > view.visible_max) wrong("is beyond the mirror's end", view.visible_max);
   const bool is_following = place.first == following;
