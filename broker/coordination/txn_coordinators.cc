@@ -1,5 +1,6 @@
 #include "broker/coordination/txn_coordinators.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/coordination/gathering.h"
@@ -90,14 +91,22 @@ void TxnCoordinators::ask(const std::string& id, TxnRequest request, io::Executo
 
 void TxnCoordinators::ask_all(const txn::ListTransactions& request, io::Executor& back,
                               std::move_only_function<void(std::vector<TxnAnswer>)> done) {
-  if (meta::is_under_way(node_.image()->relocation())) {
+  const auto shards = shards_->all();
+  const auto image = node_.image();
+  if (meta::is_under_way(image->relocation())) {
     return done({std::unexpected(ErrorCode::kCoordinatorLoadInProgress)});
   }
-  auto shards = *shards_->all();
-  std::erase(shards, nullptr);
-  const auto all = std::make_shared<Gathering<TxnAnswer>>(
-      back, std::vector<TxnAnswer>(shards.size()), std::move(done));
-  for (std::size_t i = 0; i < shards.size(); ++i) shards[i]->ask(request, back, all->place(i));
+  const meta::Topic* topic = image->topic(kTransactionsTopic);
+  const std::size_t count = topic == nullptr ? 0 : topic->partitions.size();
+  std::vector<TxnAnswer> answers;
+  answers.reserve(count);
+  for (std::size_t i = 0; i < count; ++i)
+    answers.emplace_back(std::unexpected(shards_->why_missing(topic, i)));
+  const auto all =
+      std::make_shared<Gathering<TxnAnswer>>(back, std::move(answers), std::move(done));
+  for (std::size_t i = 0; i < std::min(count, shards->size()); ++i) {
+    if ((*shards)[i] != nullptr) (*shards)[i]->ask(request, back, all->place(i));
+  }
   all->all_asked();
 }
 

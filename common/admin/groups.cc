@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/admin/coverage.h"
 #include "common/admin/group_batches.h"
 #include "common/admin/share_groups.h"
 #include "common/wire/msg/delete_groups_request.h"
@@ -56,21 +57,21 @@ void add_assigned_partitions(Group& group) {
   }
 }
 
-}  // namespace
-
-io::Task<Try<GroupListing>> list_groups(Client& client, std::vector<std::string> states,
-                                        base::Duration timeout) {
+io::Task<Try<GroupListing>> list_at_brokers(Client& client, std::vector<std::string> states,
+                                            bool wants_coverage, base::Duration timeout) {
   const auto metadata = co_await fetch_metadata(client, std::vector<std::string>(), timeout);
   if (!metadata) co_return std::unexpected(metadata.error());
   client::Versions versions;
   if (!states.empty()) versions.min = 4;
-  const wire::ListGroupsRequest request{.states_filter = std::move(states)};
+  const wire::ListGroupsRequest request{.states_filter = std::move(states),
+                                        .moldau_wants_coverage = wants_coverage};
   std::vector<Message> messages;
   messages.reserve(metadata->brokers.size());
   for (const auto& broker : metadata->brokers)
     messages.push_back(message(Target::broker_id(broker.node_id), request, versions));
   const auto arrivals = co_await send_all(client, std::move(messages), client.now() + timeout);
   GroupListing listing;
+  Coverage coverage;
   for (std::size_t i = 0; i < arrivals.size(); ++i) {
     const std::int32_t broker = metadata->brokers[i].node_id;
     auto response = decode<wire::ListGroupsResponse>(arrivals[i]);
@@ -79,17 +80,31 @@ io::Task<Try<GroupListing>> list_groups(Client& client, std::vector<std::string>
                  : std::unexpected(response.error());
     if (!good) listing.errors.push_back(good.error());
     if (!response) continue;
+    coverage.add(response->moldau_coverage);
     for (auto& group : response->groups) {
       listing.groups.push_back({std::move(group.group_id), std::move(group.group_type),
                                 std::move(group.protocol_type), std::move(group.group_state),
                                 broker});
     }
   }
+  if (auto whole = coverage.check("__consumer_offsets"); !whole && listing.errors.empty())
+    listing.errors.push_back(std::move(whole.error()));
   // While a coordinator moves, two brokers can list the same group.
   std::ranges::sort(listing.groups, {}, &ListedGroup::name);
   const auto repeated = std::ranges::unique(listing.groups, {}, &ListedGroup::name);
   listing.groups.erase(repeated.begin(), repeated.end());
   co_return listing;
+}
+
+}  // namespace
+
+io::Task<Try<GroupListing>> list_groups(Client& client, std::vector<std::string> states,
+                                        base::Duration timeout) {
+  return list_at_brokers(client, std::move(states), /*wants_coverage=*/false, timeout);
+}
+
+io::Task<Try<GroupListing>> list_all_groups(Client& client) {
+  return list_at_brokers(client, {}, /*wants_coverage=*/true, kBrokerTimeout);
 }
 
 io::Task<std::vector<Try<client::CommittedOffsets>>> fetch_committed_of(

@@ -28,12 +28,15 @@ struct ListedGroup {
 
 struct GroupListing {
   std::vector<ListedGroup> groups;  // They are sorted by name.
-  std::vector<Error> errors;        // There is one for each broker whose groups are missing.
+  std::vector<Error> errors;        // They say which groups are missing, and why.
 };
 
 // Asks every broker once for the groups that it coordinates. Empty `states` select all groups.
 io::Task<Try<GroupListing>> list_groups(Client& client, std::vector<std::string> states = {},
                                         base::Duration timeout = kBrokerTimeout);
+// This one also has an error if Moldau's brokers have left out a partition whose coordinator is
+// moving or offline. Use it to decide anything from the absence of a group.
+io::Task<Try<GroupListing>> list_all_groups(Client& client);
 
 // The numbers of partitions by their topic, or those of tasks by their subtopology.
 using Assignment = std::map<std::string, std::vector<std::int32_t>>;

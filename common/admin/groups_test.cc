@@ -56,6 +56,18 @@ TEST_F(AdminGroups, ListingSurvivesBrokerAndNamesEachGroupOnce) {
   EXPECT_EQ(rest.errors.size(), 1U);
 }
 
+// Goal: a list that lacks a coordinator's partition does not pass for a whole one.
+TEST_F(AdminGroups, ListingNamesAPartitionBetweenTwoLeaders) {
+  for (client::TestBroker* broker : {&one, &two}) {
+    broker->serve<wire::ListGroupsRequest>([](const wire::ListGroupsRequest& request) {
+      EXPECT_TRUE(request.moldau_wants_coverage);
+      return wire::ListGroupsResponse{.moldau_coverage = {1, 0}};
+    });
+  }
+  const GroupListing listing = run(list_all_groups(kafka())).value();
+  EXPECT_THAT(listing.errors.at(0).what, testing::HasSubstr("__consumer_offsets-1"));
+}
+
 TEST_F(AdminGroups, DescribesBothProtocolsTogether) {
   const auto found = run(describe_groups(kafka(), {{.name = "new", .coordinator = 1},
                                                    {.name = "none", .coordinator = 1},

@@ -20,10 +20,11 @@ using wire::ErrorCode;
 
 // A list that may lack groups is not given out: the first coordinator that cannot answer decides.
 // Those of other brokers are asked there.
-wire::ListGroupsResponse merged(std::vector<GroupAnswer> answers) {
+wire::ListGroupsResponse merged(std::vector<GroupAnswer> answers, bool wants_coverage) {
   wire::ListGroupsResponse response;
   for (GroupAnswer& answer : answers) {
     const ErrorCode error = answer ? std::get<group::ListedGroups>(*answer).error : answer.error();
+    if (wants_coverage) response.moldau_coverage.push_back(error == ErrorCode::kNone ? 1 : 0);
     if (error == ErrorCode::kNotCoordinator) continue;
     if (error != ErrorCode::kNone) return {.error_code = error, .groups = {}};
     for (auto& group : std::get<group::ListedGroups>(*answer).groups) {
@@ -76,8 +77,9 @@ void list_groups(Context& context, const wire::ListGroupsRequest& request,
       nameless_caller(context),
       group::ListGroups{.states = known_words(request.states_filter),
                         .types = known_words(request.types_filter)},
-      [reply = std::move(reply)](std::vector<GroupAnswer> answers) mutable {
-        reply(merged(std::move(answers)));
+      [wants_coverage = request.moldau_wants_coverage,
+       reply = std::move(reply)](std::vector<GroupAnswer> answers) mutable {
+        reply(merged(std::move(answers), wants_coverage));
       });
 }
 

@@ -27,7 +27,7 @@ std::shared_ptr<const re2::RE2> compile(const std::string& pattern) {
   return compiled;
 }
 
-void put(const std::vector<TxnAnswer>& answers, const re2::RE2* pattern,
+void put(const std::vector<TxnAnswer>& answers, const re2::RE2* pattern, bool wants_coverage,
          wire::ListTransactionsResponse& out) {
   for (const TxnAnswer& answer : answers) {
     const ErrorCode error = answer ? std::get<txn::ListAnswer>(*answer).error : answer.error();
@@ -37,6 +37,7 @@ void put(const std::vector<TxnAnswer>& answers, const re2::RE2* pattern,
       out.transaction_states.clear();
       return;
     }
+    if (wants_coverage) out.moldau_coverage.push_back(error == ErrorCode::kNone ? 1 : 0);
     if (error != ErrorCode::kNone) continue;  // another broker's by now
     for (const auto& each : std::get<txn::ListAnswer>(*answer).transactions) {
       if (pattern != nullptr && !RE2::FullMatch(each.id, *pattern)) continue;
@@ -75,8 +76,9 @@ void list_transactions(Context& context, const wire::ListTransactionsRequest& re
   }
   context.node.transactions->ask_all(
       asked, context.reactor.executor,
-      [pattern, response, reply = std::move(reply)](std::vector<TxnAnswer> answers) mutable {
-        put(answers, pattern.get(), response);
+      [pattern, response, wants_coverage = request.moldau_wants_coverage,
+       reply = std::move(reply)](std::vector<TxnAnswer> answers) mutable {
+        put(answers, pattern.get(), wants_coverage, response);
         reply(response);
       });
 }

@@ -145,9 +145,9 @@ io::Task<Try<void>> look_at_groups(const Verification& all, VerifyLook& look) {
   std::vector<std::string> names{std::string(meta::kCoordinatorTopics[0])};
   const auto topics = co_await read_topics(call.source(), std::move(names));
   if (!topics) co_return std::unexpected(topics.error());
-  auto listed = co_await admin::list_groups(call.source());
+  auto listed = co_await admin::list_all_groups(call.source());
   if (!listed) co_return std::unexpected(listed.error());
-  const auto ours = co_await admin::list_groups(call.local());
+  const auto ours = co_await admin::list_all_groups(call.local());
   if (!ours) co_return std::unexpected(ours.error());
   if (topics->has_offline_coordinators())
     listed->errors.push_back(client::refusal("groups", wire::ErrorCode::kCoordinatorNotAvailable));

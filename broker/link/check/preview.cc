@@ -270,7 +270,7 @@ io::Task<void> read_share_configs_to_preview(const CheckCall& call, PreviewState
 // Every broker checks the permission before it says that it is not a group's coordinator.
 io::Task<void> read_groups_to_preview(const CheckCall& call, PreviewState& state) {
   if (call.link.groups.empty()) co_return;
-  const auto listed = co_await admin::list_groups(call.source());
+  const auto listed = co_await admin::list_all_groups(call.source());
   if (!listed) co_return state.warn("The source's groups", listed.error());
   if (!listed->errors.empty()) state.warn("Some of the source's groups", listed->errors.front());
   std::set<std::string> names;

@@ -22,7 +22,7 @@ struct ReaderSearch {
     if (!topics) co_return found.errors.add(topics.error());
     if (topics->has_offline_coordinators())
       found.errors.add(client::refusal("groups", wire::ErrorCode::kCoordinatorNotAvailable));
-    auto listing = co_await admin::list_groups(side);
+    auto listing = co_await admin::list_all_groups(side);
     if (!listing) co_return found.errors.add(listing.error());
     for (const client::Error& error : listing->errors) found.errors.add(error);
     std::erase_if(listing->groups, [link](const admin::ListedGroup& each) {

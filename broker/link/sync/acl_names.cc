@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "broker/link/sync/cluster_reads.h"
+#include "common/admin/coverage.h"
 #include "common/admin/groups.h"
 #include "common/admin/requests.h"
 #include "common/base/return_if_error.h"
@@ -18,7 +19,7 @@ namespace {
 
 io::Task<client::Try<void>> read_group_names(client::Client& client,
                                              std::vector<std::string>* names) {
-  auto listing = co_await admin::list_groups(client);
+  auto listing = co_await admin::list_all_groups(client);
   CO_RETURN_IF_ERROR(listing);
   if (!listing->errors.empty()) co_return std::unexpected(std::move(listing->errors.front()));
   for (admin::ListedGroup& group : listing->groups) names->push_back(std::move(group.name));
@@ -33,19 +34,22 @@ io::Task<client::Try<void>> read_transactional_ids(client::Client& client,
   messages.reserve(listing->brokers.size());
   for (const std::int32_t id : listing->brokers)
     messages.push_back(
-        admin::message(client::Target::broker_id(id), wire::ListTransactionsRequest()));
+        admin::message(client::Target::broker_id(id),
+                       wire::ListTransactionsRequest{.moldau_wants_coverage = true}));
   const auto arrivals = co_await admin::send_all(client, std::move(messages), client.deadline());
+  admin::Coverage coverage;
   for (const admin::Arrival& arrival : arrivals) {
     auto response = admin::decode<wire::ListTransactionsResponse>(arrival);
     CO_RETURN_IF_ERROR(response);
     CO_RETURN_IF_ERROR(admin::accepted("transactional IDs", response->error_code));
+    coverage.add(response->moldau_coverage);
     for (auto& each : response->transaction_states)
       names->push_back(std::move(each.transactional_id));
   }
-  co_return client::Try<void>();
+  co_return coverage.check("__transaction_state");
 }
 
-// A partition without a leader hides its names from the lists without an error.
+// Brokers of earlier releases do not tell which partitions their lists cover.
 client::Try<void> check_coordinators_online(const meta::Image& image, const std::string& topic) {
   for (std::int32_t i = 0; const meta::Partition* each = image.partition(topic, i); ++i) {
     if (each->leader.value() >= 0) continue;

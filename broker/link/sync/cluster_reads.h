@@ -3,7 +3,7 @@
 // at the latest. The client outlives the tasks.
 //
 // Functions about many items return a result for each, so that one denied item fails no other.
-// admin::list_groups() lists the groups, and admin::describe_groups() returns their members.
+// admin::list_all_groups() lists the groups, and admin::describe_groups() returns their members.
 #pragma once
 
 #include <cstdint>

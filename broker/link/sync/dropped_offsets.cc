@@ -92,7 +92,7 @@ io::Task<client::Try<void>> lower_dropped_offsets(client::Client& local,
   std::vector<std::string> names{std::string(meta::kCoordinatorTopics[0])};
   const auto topics = co_await read_topics(local, std::move(names));
   if (!topics) co_return std::unexpected(topics.error());
-  const auto listing = co_await admin::list_groups(local);
+  const auto listing = co_await admin::list_all_groups(local);
   if (!listing) co_return std::unexpected(listing.error());
   OffsetLowering lowering{local, std::move(kept_ends), promoted_epoch};
   // The groups that can be reached do not wait for the others.

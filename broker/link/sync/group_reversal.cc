@@ -28,7 +28,7 @@ io::Task<client::Try<void>> GroupSync::lower_dropped_offsets(Pass& pass) {
     }
   }
   if (topics.empty()) co_return client::Try<void>();
-  auto local = co_await admin::list_groups(host_.local());
+  auto local = co_await admin::list_all_groups(host_.local());
   if (!local || !local->errors.empty()) {
     pass.on_local_error(local ? local->errors.front() : local.error());
     co_return pass.errors.result();

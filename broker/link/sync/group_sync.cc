@@ -100,10 +100,10 @@ io::Task<client::Try<void>> GroupSync::list(Pass& pass) {
         client::refusal("groups of the source", wire::ErrorCode::kCoordinatorNotAvailable));
   }
 
-  auto source = co_await admin::list_groups(host_.source());
+  auto source = co_await admin::list_all_groups(host_.source());
   if (!source) co_return std::unexpected(std::move(source.error()));
   for (client::Error& error : source->errors) pass.on_source_error(std::move(error));
-  auto local = co_await admin::list_groups(host_.local());
+  auto local = co_await admin::list_all_groups(host_.local());
   if (!local) {
     pass.on_local_error(std::move(local.error()));
     co_return pass.errors.result();

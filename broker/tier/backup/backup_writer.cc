@@ -204,7 +204,7 @@ io::Task<Try<void>> BackupWriter::load_previous(meta::Bucket bucket) {
 io::Task<Try<void>> BackupWriter::add_groups(meta::ImagePtr image, proto::Backup* backup) {
   if (image->topic(meta::kCoordinatorTopics[0]) == nullptr) co_return Try<void>();
   client::Client& client = calls_.client();
-  const auto listing = co_await admin::list_groups(client);
+  const auto listing = co_await admin::list_all_groups(client);
   if (!listing) co_return std::unexpected(listing.error());
   client::FirstError errors;
   for (const client::Error& error : listing->errors) errors.add(error);
