@@ -187,7 +187,8 @@ void MirrorSet::tend(Items::iterator at) {
     return scope_.spawn(compare_batch(at, item.partition->bounds().end));
   on_agreed(item);
   follow_start(item);
-  if ((item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item)) ||
+  if ((item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item) &&
+       has_reported_kept_gaps(at)) ||
       (item.is_in(meta::MirrorState::kPromoting) && has_finished_promotion(item))) {
     if (item.is_in(meta::MirrorState::kResyncing)) resolve_losses(at);
     item.finished_attempt = item.mirror().attempt;

@@ -222,6 +222,7 @@ class MirrorSet {
   bool may_continue_unverified(Items::iterator at, base::Offset end);
   io::Task<void> compare_idle();
   io::Task<void> compare_unverified();
+  bool has_reported_kept_gaps(Items::iterator at);
   void resolve_losses(Items::iterator at);
   void on_reused_epoch(Items::iterator at);
 

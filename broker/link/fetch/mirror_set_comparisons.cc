@@ -2,6 +2,7 @@
 // it does after a restore of its disks. The epochs cannot show that, so it compares one batch.
 #include <utility>
 
+#include "broker/link/core/kept_gaps.h"
 #include "broker/link/fetch/mirror_set.h"
 #include "broker/membership/loss_reports.h"
 #include "common/base/level.h"
@@ -153,6 +154,16 @@ io::Task<void> MirrorSet::compare_unverified() {
     }
   }
   is_comparing_unverified_ = false;
+}
+
+bool MirrorSet::has_reported_kept_gaps(Items::iterator at) {
+  if (!link_.reverse) return true;
+  const Partition::Bounds bounds = at->second.partition->bounds();
+  const auto losses = node_.loss_reports->of(at->first.topic_id, at->first.partition);
+  bool are_recorded = true;
+  for (meta::Loss& loss : losses_for_kept_gaps(losses, bounds.start, bounds.end, link_.name))
+    are_recorded = node_.loss_reports->record(std::move(loss)) && are_recorded;
+  return are_recorded;
 }
 
 void MirrorSet::resolve_losses(Items::iterator at) {
