@@ -4,7 +4,6 @@
 #include <chrono>
 #include <tuple>
 
-#include "broker/link/core/repeated_records.h"
 #include "common/client/group_member.h"
 #include "common/meta/tier/loss.h"
 #include "tests/sim/cluster/link/link_outcome.h"
@@ -132,15 +131,7 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
                         static_cast<std::uint64_t>(offset));
   }
   if (offset < committed_before) wrong("is behind what its member committed,", committed_before);
-  // A provisional offset is shown as the log's start only until records are deleted from there.
-  // Once both offsets are below the start, a consumer reads the same from either.
-  // The link replaces it with the source's offset even if that was deleted before the copy began.
-  const bool had_lost_its_place =
-      offset < before && sent_[place].contains(offset) && !sent_[place].contains(before) &&
-      before == broker::first_copied_offset(*target_.image().topic(kOrders), place.second);
-  if (had_lost_its_place) skipping_.erase(place);
-  if (offset < before && before >= view.start && !had_lost_its_place &&
-      !may_be_lowered_[place].contains(before))
+  if (offset < before && !may_be_lowered_[place].contains(before))
     wrong("was rewound from", before);
   if (offset > view.visible_max) wrong("is beyond the mirror's end", view.visible_max);
   const bool is_following = place.first == following;
@@ -156,7 +147,7 @@ void LinkGroups::check(const Place& place, std::int64_t offset, std::int64_t com
   // A reversal sets a group that the source lacks to the first record.
   if (is_start && !may_be_lowered_[place].empty()) return;
   if (offset > copied_max && is_start) {
-    skipping_.insert(place);
+    skipping_.insert(place.first);
   } else if (offset > copied_max ||
              !(is_start || view.high_watermarks.contains(offset) || offset == view.promoted_at)) {
     wrong("was not committed before the switch, when the source had", copied_max);
@@ -180,8 +171,7 @@ void LinkGroups::on_failover() {
 }
 
 std::string LinkGroups::unreported_skip() {
-  std::set<std::string> unnamed;
-  for (const Place& place : skipping_) unnamed.insert(place.first);
+  std::set<std::string> unnamed = skipping_;
   for (const auto& [id, loss] : target_.image().losses()) unnamed.erase(loss->application);
   return unnamed.empty() ? "" : "no loss says that " + *unnamed.begin() + " skips deleted records";
 }

@@ -79,7 +79,8 @@ class LinkGroups {
   // like offsets from before the takeover, so the link may lower them.
   std::map<Place, std::set<std::int64_t>> may_be_lowered_;
   std::optional<std::map<Place, std::int64_t>> at_failover_;
-  std::set<Place> skipping_;  // Deleted records were skipped there, which needs a loss.
+  std::set<std::string>
+      skipping_;  // These groups have skipped deleted records, which needs a loss.
   std::map<Place, std::int64_t> read_;
 };
 
