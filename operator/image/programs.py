@@ -1,10 +1,12 @@
 """What a program needs beside itself: its shared libraries and the loader."""
 
+import functools
 import os
 import re
 import subprocess
+import tempfile
 
-from target import target_of
+from target import Target, target_of
 
 
 def run(*command):
@@ -14,18 +16,44 @@ def run(*command):
     return result.stdout
 
 
+@functools.cache
+def packaged_runtime(target: Target) -> dict[str, str]:
+    """Returns the distribution's files of the C++ runtime, by the names under which programs load them."""
+    listed = subprocess.run(["dpkg-query", f"--admindir={target.database}", "--listfiles", "libstdc++6", "libgcc-s1"],
+                            capture_output=True, text=True).stdout
+    files = re.findall(rf"^(/.*/{target.machine}-linux-gnu/(lib[^/]+\.so\.\d+)[.\d]*)$", listed, re.MULTILINE)
+    return {name: str(target.path(file)) for file, name in files if not target.path(file).is_symlink()}
+
+
+def listed_libraries(target: Target, program: str, folder: str) -> str:
+    """Returns the output of ldd, which finds links to the distribution's C++ runtime in the empty `folder` first.
+
+    A separately installed compiler may have put its own runtime ahead. That has no package, and so neither a licence
+    text nor an entry in the SBOM. It is used only for a program that needs it."""
+    for name, file in packaged_runtime(target).items():
+        os.symlink(file, f"{folder}/{name}")
+    search = ":".join(filter(None, [folder, os.environ.get("LD_LIBRARY_PATH")]))
+    listed = subprocess.run(target.ldd(program), env=os.environ | {"LD_LIBRARY_PATH": search}, text=True,
+                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    return run(*target.ldd(program)) if listed.returncode or "not found" in listed.stdout else listed.stdout
+
+
 def libraries(programs):
     """{path in the image: file of this machine} of the shared libraries that these programs load, and of the loader."""
     found = {}
     for program in programs:
         target = target_of(program)
-        text = run(*target.ldd(program))
+        with tempfile.TemporaryDirectory() as links:
+            text = listed_libraries(target, program, links)
         if "not found" in text:
             raise RuntimeError(f"{program} misses a library:\n{text}")
         for name, path in re.findall(r"^\s*(\S+)(?: => (\S+))? \(0x", text, re.MULTILINE):
             path = name if name.startswith("/") else path or name
             if not path.startswith("/"):
                 continue  # the kernel's own
+            if path.startswith(links):
+                found[f"usr/lib/{target.machine}-linux-gnu/{name}"] = os.path.realpath(packaged_runtime(target)[name])
+                continue
             # /lib is a link to /usr/lib in the image as on this machine; the loader keeps the name that programs know.
             # What lies elsewhere here goes to where the loader looks.
             place = re.sub(r"^/usr", "", path)
