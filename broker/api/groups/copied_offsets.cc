@@ -33,19 +33,27 @@ bool may_start_consumer(const AskedOffsets& asked) {
   return asked.request.topics || !asked.wants_repeats;
 }
 
+// The group had lost its place before the copy began, but a client got a provisional offset before
+// the link had copied that place. It may have read on from the first copied record.
+bool has_passed_lost_place(const meta::Topic& topic, const group::FetchedOffset& offset) {
+  return offset.repeat.is_used() && offset.offset < first_copied_offset(topic, offset.at.partition);
+}
+
 // With an offset below the log's start, auto.offset.reset could skip the records that are left. The
 // consumer no longer notices the deleted ones, so they are reported.
 void raise_to_log_start(const AskedOffsets& asked, const meta::Topic& topic, std::int64_t start,
                         group::FetchedOffset& held, std::vector<meta::Loss>& losses) {
   const std::int64_t first = first_copied_offset(topic, held.at.partition);
-  // A group that had lost its place before the copy began behaves as it did at the source.
-  if (held.offset >= start ||
-      (held.leader_epoch != kHeldOffsetEpoch && !is_provisional(held) && held.offset < first))
-    return;
-  const bool has_lost_nothing = is_provisional(held) && start <= first;
-  // The link is still going to raise this one, and a repeat protects its consumers meanwhile.
-  if (is_provisional(held) && !has_lost_nothing && topic.is_mirror()) return;
-  held.offset = start;
+  // Any other group that had lost its place before the copy began behaves as it did at the source.
+  const bool may_rise = held.leader_epoch == kHeldOffsetEpoch || is_provisional(held) ||
+                        has_passed_lost_place(topic, held) || held.offset >= first;
+  const bool has_lost_nothing = is_provisional(held) && (start <= first || topic.is_mirror());
+  // The link is still going to raise a provisional one, and a repeat protects its consumers
+  // meanwhile. They keep getting the offset at which that repeat began.
+  const std::int64_t raised =
+      has_lost_nothing && start > first ? std::min(held.repeat.start, first) : start;
+  if (held.offset >= raised || !may_rise) return;
+  held.offset = raised;
   held.leader_epoch = -1;
   if (has_lost_nothing || !may_start_consumer(asked) ||
       (!asked.request.topics && topic.is_mirror()))
@@ -80,6 +88,7 @@ bool is_marked_as_earlier(const group::FetchedOffset& offset) {
 
 bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
   return is_rewound(offset) || is_provisional(offset) ||
+         has_passed_lost_place(*image.topic(offset.at.topic), offset) ||
          may_be_held(image, {offset.at.topic, offset.at.partition}, offset.leader_epoch);
 }
 

@@ -20,6 +20,12 @@ class CopiedOffsets : public testing::Test, protected TestLinkImage {
   }
   group::FetchedOffset& offset() { return fetched.partitions.front(); }
   void fail_over() { set_mirror("t", mirror("t", meta::MirrorState::kFailedOver)); }
+  void begin_copy_at(std::int64_t first) {
+    meta::Mirror late = mirror("t");
+    late.created_ms = 1;  // Otherwise it would count as taken over.
+    late.first_offsets = {first};
+    set_mirror("t", late);
+  }
   void ask_for_listing() {
     asked.request.topics.reset();
     asked.require_stable = false;
@@ -82,6 +88,26 @@ TEST_F(CopiedOffsets, AMemberGoesOnAtTheLogStartWhileTheEndOfItsRepeatExists) {
   EXPECT_EQ(offset().offset, 30);
   EXPECT_EQ(fetch({{50}}).deleted.at(0).offset, 30);
   EXPECT_EQ(offset().offset, 50);
+}
+
+TEST_F(CopiedOffsets, AProvisionalOffsetStaysAtTheFirstCopiedRecordWhenThatIsDeleted) {
+  begin_copy_at(40);
+  offset().metadata = kProvisionalOffsetMetadata;
+  for (const std::int64_t log_start : {40, 70}) {
+    offset().offset = 30;  // Only the repeat is stored.
+    EXPECT_TRUE(fetch({{log_start}}).losses.empty());
+    EXPECT_EQ(offset().offset, 40);
+  }
+}
+
+TEST_F(CopiedOffsets, AGroupThatHadLostItsPlaceKeepsItUnlessAClientGotALaterOffset) {
+  begin_copy_at(40);
+  EXPECT_TRUE(fetch({{40}}).losses.empty());
+  EXPECT_EQ(offset().offset, 30);
+
+  offset().repeat = {40, 90, {7}};
+  EXPECT_EQ(fetch({{40}}).losses.at(0).application, "g");
+  EXPECT_EQ(offset().offset, 40);
 }
 
 TEST_F(CopiedOffsets, AClientGetsNoOffsetWhoseRepeatIsNotStored) {
