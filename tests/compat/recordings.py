@@ -11,12 +11,11 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-import yaml
-
 from compat.observe import Observer, Seen
 from compat.shapes import differences, expectation
 from harness.checks import check
 from harness.releases import RELEASED
+from harness.system_yaml import yaml
 from harness.transcript import Step, new_shell, steps_of
 from harness.tree import ROOT
 

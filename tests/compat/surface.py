@@ -8,7 +8,7 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-import yaml
+from harness.system_yaml import yaml
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "proto"))
 import levels

@@ -12,8 +12,6 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import yaml
-
 from examples.example import EXAMPLES as FOLDER
 from examples.example import commands
 from examples.lake import Catalog, Document, Lake
@@ -21,6 +19,7 @@ from harness.checks import check, equal
 from harness.minio import ACCESS_KEY, SECRET_KEY, Minio
 from harness.process import CommandFailed, kill_all
 from harness.suite import Suite
+from harness.system_yaml import yaml
 from harness.tree import ROOT
 from harness.wait import until, until_equal
 

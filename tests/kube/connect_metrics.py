@@ -7,9 +7,8 @@ import tempfile
 from collections.abc import Iterator
 from typing import Any
 
-import yaml
-
 from harness import deps
+from harness.system_yaml import yaml
 from harness.tree import ROOT
 from kube import kafka_image
 from kube.connect import Workers

@@ -11,10 +11,9 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-import yaml
-
 from harness import deps
 from harness.checks import check, equal
+from harness.system_yaml import yaml
 from kube import kafka_image
 from kube.connect import SINK, SOURCE, Kcat, Workers, never_shown, sample, share_secret
 from kube.connect_metrics import load_exporter, scraping
