@@ -1,5 +1,5 @@
 module moldau.dev/tests/observe/schema
 
-go 1.25
+go 1.27.0
 
 require github.com/grafana/grafana-foundation-sdk/go v0.0.22
