@@ -32,7 +32,7 @@ public class OrderConsumer {
           System.out.println(record.key() + " " + record.value());
         }
       }
-    } catch (WakeupException stopped) {
+    } catch (WakeupException _) {
       // The shutdown hook interrupted poll().
     } finally {
       closed.complete(null);

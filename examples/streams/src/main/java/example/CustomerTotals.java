@@ -42,7 +42,7 @@ public class CustomerTotals {
 
     var streams = new KafkaStreams(builder.build(), config);
     var stopped = new CompletableFuture<Void>();
-    streams.setStateListener((state, previous) -> {
+    streams.setStateListener((state, _) -> {
       System.out.println("state: " + state);
       if (state == KafkaStreams.State.NOT_RUNNING) {
         stopped.complete(null);
@@ -53,7 +53,7 @@ public class CustomerTotals {
     // close() can return before the listener has heard of the last state, so the JVM waits for that too.
     Runtime.getRuntime().addShutdownHook(new Thread(() -> {
       streams.close();
-      stopped.exceptionally(failure -> null).join();
+      stopped.exceptionally(_ -> null).join();
     }));
     streams.start();
     stopped.join();
@@ -66,7 +66,7 @@ public class CustomerTotals {
       if (cents.isIntegralNumber()) {
         return List.of(cents.asLong());
       }
-    } catch (JsonProcessingException notJson) {
+    } catch (JsonProcessingException _) {
       // The record is reported below.
     }
     System.err.println("skipped a record that is not an order: " + order);
