@@ -1,5 +1,5 @@
 # /// script
-# requires-python = ">=3.10"
+# requires-python = ">=3.14"
 # dependencies = ["chdb-core==26.11.1"]  # In 26.12.0, a Kafka table does not find its materialized views.
 # ///
 """Runs totals.sql in an embedded ClickHouse, and prints the totals whenever they change, until you press Ctrl-C."""

@@ -1,5 +1,5 @@
 # /// script
-# requires-python = ">=3.11"
+# requires-python = ">=3.14"
 # dependencies = ["paho-mqtt==2.2.0"]
 # ///
 """Simulates thermostats. Each publishes a reading every second, and obeys the commands `on` and `off`."""

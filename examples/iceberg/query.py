@@ -1,6 +1,6 @@
 # /// script
-# requires-python = ">=3.10"
-# dependencies = ["duckdb==1.5.5", "duckdb-extension-avro==1.5.5", "duckdb-extension-iceberg==1.5.5"]
+# requires-python = ">=3.14"
+# dependencies = ["duckdb==2.0.0", "duckdb-extension-avro==2.0.0", "duckdb-extension-iceberg==2.0.0"]
 # ///
 """Answers a SQL query with DuckDB. Each Iceberg table in the warehouse folder is a view named NAMESPACE.TABLE."""
 

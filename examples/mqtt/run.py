@@ -1,6 +1,6 @@
 # /// script
-# requires-python = ">=3.11"
-# dependencies = ["mq-bridge==1.2.0", "faststream[confluent,mqtt]==0.7.8", "confluent-kafka==2.16.1", "zmqtt==0.2.5"]
+# requires-python = ">=3.14"
+# dependencies = ["mq-bridge==1.2.0", "faststream[confluent,mqtt]==0.7.9", "confluent-kafka==2.16.2", "zmqtt==0.2.5"]
 # ///
 """Runs Mosquitto and the bridge between it and Moldau until Ctrl-C. If a signal kills either, it is started again."""
 

@@ -1,6 +1,6 @@
 # /// script
-# requires-python = ">=3.10"
-# dependencies = ["confluent-kafka==2.16.1"]
+# requires-python = ">=3.14"
+# dependencies = ["confluent-kafka==2.16.2"]
 # ///
 """Sends three orders to the topic `orders` and prints where each was stored."""
 

@@ -1,5 +1,5 @@
 # /// script
-# requires-python = ">=3.10"
+# requires-python = ">=3.14"
 # dependencies = ["pyspark==4.3.0"]
 # ///
 """Runs a SQL query over the topic `orders` with Spark: once, or continuously with --stream."""

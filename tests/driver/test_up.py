@@ -15,7 +15,7 @@ def dev(tree: Path, installed: str, *words: str) -> list[str]:
     shutil.rmtree(tree / "bin", ignore_errors=True)
     scripts = {f"bin/{name}": "#!/bin/sh\n" for name in ["apt-get", "cmake", "flock", *installed.split()]}
     scripts |= {name: LOGS for name in ("packaging/prerequisites.sh", "build/release/bin/moldau", "bin/python3")}
-    scripts |= {"bin/uv": LOGS} if "uv" in installed.split() else {".cache/moldau/uv-0.13.15/bin/pip": LOGS}
+    scripts |= {"bin/uv": LOGS} if "uv" in installed.split() else {".cache/moldau/uv-0.14.1/bin/pip": LOGS}
     for name, text in scripts.items():
         (tree / name).parent.mkdir(parents=True, exist_ok=True)
         (tree / name).write_text(text)
@@ -43,5 +43,5 @@ def test_the_demo_installs_only_what_is_missing(tree: Path) -> None:
           [f"uv run {tree}/examples/devices/run.py --binaries {tree}/build/release/bin --port 9400"], "the commands")
     equal(dev(tree, "mosquitto", "demo"),
           [*(f"prerequisites.sh {each}" for each in ("default-jdk-headless", "maven", "python3-venv")),
-           f"python3 -m venv {tree}/.cache/moldau/uv-0.13.15",
-           "pip install --quiet --disable-pip-version-check uv==0.13.15"], "the commands")
+           f"python3 -m venv {tree}/.cache/moldau/uv-0.14.1",
+           "pip install --quiet --disable-pip-version-check uv==0.14.1"], "the commands")

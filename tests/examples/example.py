@@ -16,7 +16,7 @@ from harness.tree import ROOT
 from harness.wait import until
 
 EXAMPLES = ROOT / "examples"
-UV = "uv==0.13.15"
+UV = "uv==0.14.1"
 TIMEOUT = 900  # Seconds. The first run of a command compiles its dependencies.
 
 
@@ -32,6 +32,11 @@ def folder_of(tool: str, install: bool) -> str:
     if tool == "mvn":
         deps.require_java()
     return os.path.dirname(shutil.which(deps.go_tool(install) if tool == "go" else tool) or "")
+
+
+def uv_environment() -> dict[str, str]:
+    return {"UV_CACHE_DIR": os.path.join(deps.CACHE, "uv"), "UV_PYTHON": deps.runtime("python3"),
+            "UV_PYTHON_DOWNLOADS": "never"}
 
 
 def download_dependencies(words: list[str], folder: Path, environment: dict[str, str]) -> None:
@@ -57,13 +62,15 @@ class Example:
             **os.environ,
             "MOLDAU_BROKERS": bootstrap,
             "PATH": folder_of(words[0], install) + os.pathsep + os.environ["PATH"],
-            "UV_CACHE_DIR": os.path.join(deps.CACHE, "uv"),
-            "UV_PYTHON_DOWNLOADS": "never",
             "MAVEN_OPTS": f"{os.environ.get('MAVEN_OPTS', '')} -XX:TieredStopAtLevel=1 -Djava.io.tmpdir={folder}",
             "CGO_ENABLED": "0",  # As in tests/client, whose compiled packages are then reused.
             "GOGC": "400",  # The Go compiler then spends less time collecting garbage.
             "GOTOOLCHAIN": "local",
         }
+        if words[0] == "uv":
+            environment |= uv_environment()
+        elif words[0] == "mvn":
+            environment["JAVA_HOME"] = str(Path(deps.runtime("javac")).resolve().parents[1])
         if not (folder / "examples").exists():
             shutil.copytree(EXAMPLES, folder / "examples", ignore=shutil.ignore_patterns("target"))
         download_dependencies(words, folder, environment)

@@ -10,18 +10,17 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-import yaml
-
-from examples.example import EXAMPLES, download_dependencies, folder_of
+from examples.example import EXAMPLES, download_dependencies, folder_of, uv_environment
 from harness import deps
 from harness.minio import ACCESS_KEY, REGION, SECRET_KEY, Minio
 from harness.node import Moldau
 from harness.ports import free_port
 from harness.process import Process, Result, run
+from harness.system_yaml import yaml
 from harness.wait import until
 
 CATALOG = Path(__file__).with_name("iceberg_catalog")
-DUCKDB = ("duckdb==1.5.5", *(f"duckdb-extension-{name}==1.5.5" for name in ("avro", "httpfs", "iceberg")))
+DUCKDB = ("duckdb==2.0.0", *(f"duckdb-extension-{name}==2.0.0" for name in ("avro", "httpfs", "iceberg")))
 QUERY = ["uv", "run", "examples/iceberg/query.py"]
 Document = dict[str, Any]
 
@@ -39,7 +38,7 @@ class Lake(Moldau):
         self.before_exec = lambda: os.chdir(folder)
         self.environment.update(
             PATH=os.pathsep.join([str(binaries), folder_of("uv", install), os.environ["PATH"]]),
-            UV_CACHE_DIR=os.path.join(deps.CACHE, "uv"), UV_PYTHON_DOWNLOADS="never", AWS_EC2_METADATA_DISABLED="true",
+            **uv_environment(), AWS_EC2_METADATA_DISABLED="true",
             JAVA_TOOL_OPTIONS="-XX:TieredStopAtLevel=1")
         self.client = {**self.environment, "MOLDAU_BROKERS": self.bootstrap, "MOLDAU_CONNECT": self.data,
                        "MOLDAU_REGISTRY": f"http://127.0.0.1:{gateway}"}
@@ -91,7 +90,7 @@ class Catalog(Process):
         self.folder, self.minio, self.port = folder, minio, free_port()
         self.url = f"http://127.0.0.1:{self.port}"
         self.environment["AWS_EC2_METADATA_DISABLED"] = "true"
-        self.python = os.path.join(deps.venv("duckdb-iceberg-1.5.5", *DUCKDB), "bin/python")
+        self.python = os.path.join(deps.venv("iceberg-" + DUCKDB[0].replace("==", "-"), *DUCKDB), "bin/python")
         self.jars = os.path.join(deps.CACHE, "iceberg-catalog-" + deps.digest(CATALOG / "pom.xml"))
         with deps.once(self.jars) as fill:
             if fill:

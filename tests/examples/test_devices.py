@@ -11,7 +11,7 @@ import tempfile
 from pathlib import Path
 
 from examples import mosquitto
-from examples.example import EXAMPLES as FOLDER, TIMEOUT, folder_of
+from examples.example import EXAMPLES as FOLDER, TIMEOUT, folder_of, uv_environment
 from harness import deps
 from harness.checks import check, equal
 from harness.ports import free_port
@@ -32,7 +32,7 @@ class Demo(Process):
         super().__init__(str(folder / "demo.log"))
         self.data, self.binaries, self.port = folder / "demo data", binaries, free_port(5)
         self.uv = os.path.join(folder_of("uv", install), "uv")
-        self.environment |= {"UV_CACHE_DIR": os.path.join(deps.CACHE, "uv"), "UV_PYTHON_DOWNLOADS": "never"}
+        self.environment |= uv_environment()
 
     def command(self) -> list[str]:
         return [self.uv, "run", str(FOLDER / "devices/run.py"), "--binaries", str(self.binaries),

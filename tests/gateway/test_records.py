@@ -238,8 +238,8 @@ def permissions(stack: Stack) -> None:
     until("the counter", WITHIN, lambda: secured.gateway.metric("moldau_gateway_produced_records_total") >= 1)
 
 
-VALIDATOR = ["jsonschema==4.26.0", "jsonschema-specifications==2025.9.1", "referencing==0.37.0", "rpds-py==0.30.0",
-             "attrs==26.1.0", "typing-extensions==4.15.0"]
+VALIDATOR = ["jsonschema==4.26.0", "jsonschema-specifications==2025.9.1", "referencing==0.37.0", "rpds-py==2026.12.2",
+             "attrs==26.2.0", "typing-extensions==4.16.0"]
 VALIDATE =  """
 import json, sys, jsonschema
 document, seen = json.load(sys.stdin)

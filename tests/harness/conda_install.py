@@ -1,4 +1,4 @@
-"""Installs packages from conda-forge for this machine's architecture. `deps.conda_programs` runs it with py-rattler.
+"""Installs packages from conda-forge for this machine's architecture. `deps.conda_install` runs it with py-rattler.
 
 usage: conda_install.py PREFIX CACHE PACKAGE..."""
 

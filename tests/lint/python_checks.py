@@ -11,7 +11,7 @@ from result import Result
 
 from harness import deps
 
-TOOLS = ["mypy==2.5.0", "ruff==0.17.8", "types-PyYAML==6.0.12.20250915"]
+TOOLS = ["mypy==2.5.0", "ruff==0.17.8", "types-PyYAML==6.0.12.20261230"]
 OLD = "tests/lint/old_python.txt"
 LINT, TYPES = "python: ruff finds nothing in new files", "python: types of new sources fit"
 

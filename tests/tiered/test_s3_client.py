@@ -19,7 +19,7 @@ from harness.suite import Suite
 from harness.wait import until
 from tiered.mocks import Answer, Request, error, forward, make_certificate, serving
 
-BOTOCORE = "botocore==1.35.99"
+BOTOCORE = "botocore==1.45.14"
 KEYS = {"AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY}
 ODD_KEYS = ["odd/a b+c", "odd/q?x=1&y=%20#z", "odd/<&>\"'", "odd/grüße-日本", "odd/~!$()*,;=:@"]
 MIB = 1 << 20
