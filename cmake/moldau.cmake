@@ -3,6 +3,7 @@
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # No source uses modules, and the scan would run the preprocessor once more.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
@@ -11,16 +12,24 @@ option(MOLDAU_FUZZ "Build the libFuzzer targets" OFF)
 # edited all day (the preset "dev") builds quicker without.
 option(MOLDAU_BATCHES "Compile sources in batches" OFF)
 
-add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wthread-safety -Werror -Werror=switch
-                    -Wno-missing-field-initializers -fno-omit-frame-pointer)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+    message(FATAL_ERROR "The preset gcc needs GCC 16 or newer, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}.")
+  endif()
+  add_compile_options(-Wall -Wextra -Wno-attributes -Wno-missing-field-initializers -fno-omit-frame-pointer)
+else()
+  add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wthread-safety -Werror -Werror=switch
+                      -Wno-missing-field-initializers -fno-omit-frame-pointer)
+  add_link_options(-fuse-ld=lld)
+endif()
 # Every source gets these two, so that libraries and programs can share precompiled headers.
 add_compile_options(-fPIE -pthread)
 if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64")
   add_compile_options(-fsigned-char)  # Nodes of different architectures must compare and hash text alike.
 endif()
-add_link_options(-fuse-ld=lld -Wl,--as-needed)
+add_link_options(-Wl,--as-needed)
 add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
-if(NOT CMAKE_CXX_FLAGS MATCHES "fsanitize")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CXX_FLAGS MATCHES "fsanitize")
   add_link_options(-Wl,--gc-sections,--icf=safe)  # for the size of the image
 elseif(CMAKE_CXX_FLAGS MATCHES "fsanitize=thread")
   add_link_options(LINKER:--version-script=${CMAKE_CURRENT_LIST_DIR}/tsan_symbols.map)

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from budgets import DEFAULT, EXTENDED, PARTS
 from kinds import ALIASES, KINDS, Kind
 
-PRESETS = ("release", "dev", "asan", "tsan", "fuzz")
+PRESETS = ("release", "dev", "gcc", "asan", "tsan", "fuzz")
 # The options that are passed on to suites: the name of each one's value, if it has one, and its help.
 PASSED_ON = {
     "--only": ("WORD,...", "run only the tests whose name contains one of the words"),

@@ -180,7 +180,7 @@ TEST_F(Movement, CancelReverts) {
 
 // Goal: the errors of reassignments.
 TEST_F(Movement, ReassignmentRefusals) {
-  EXPECT_EQ(reassign({{}}), ErrorCode::kInvalidReplicaAssignment);
+  EXPECT_EQ(reassign(std::vector<int>()), ErrorCode::kInvalidReplicaAssignment);
   EXPECT_EQ(reassign({{1, 1}}), ErrorCode::kInvalidReplicaAssignment);
   EXPECT_EQ(reassign({{1, 9}}), ErrorCode::kInvalidReplicaAssignment);
   EXPECT_EQ(reassign({{1}}, false, "t", 7), ErrorCode::kUnknownTopicOrPartition);
