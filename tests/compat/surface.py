@@ -4,14 +4,13 @@ moldau.version that stands beside its definition where it is stored or sent betw
 import pathlib
 import re
 import subprocess
-import sys
 from collections.abc import Iterator
 from typing import Any
 
 from harness.system_yaml import yaml
+from harness.tree import import_script
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "proto"))
-import levels
+levels = import_script("proto/levels.py")
 
 NOT_PRODUCT = "build", "docs", "examples", "tests"
 INTERNAL_PROGRAMS = ("moldau-ask", "moldau-services", "moldau-copy-plugin")  # Users call none of them by this name.
