@@ -8,6 +8,7 @@
 #include "common/meta/apply.h"
 #include "common/meta/reportable_text.h"
 #include "controller/cluster/links/decide_links.h"
+#include "controller/cluster/links/groups_ahead.h"
 #include "controller/cluster/links/limits.h"
 #include "controller/cluster/links/link_rules.h"
 
@@ -171,9 +172,7 @@ Verdict<void> update_link(const proto::LinkRecord& link, const meta::Image& imag
   }
   after.source_cluster_id = (*before)->source_cluster_id;
   after.retired_topics = (*before)->retired_topics;
-  after.first_offsets_since = (*before)->first_offsets_since;
-  after.groups_ahead_since = (*before)->groups_ahead_since;
-  after.early_failover_at = (*before)->early_failover_at;
+  after = link_after_update(std::move(after), **before, image);
   if (after != **before) *out.emplace_back().mutable_link() = meta::record_of(after);
   return {};
 }

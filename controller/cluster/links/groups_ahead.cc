@@ -1,5 +1,8 @@
 #include "controller/cluster/links/groups_ahead.h"
 
+#include <algorithm>
+#include <string>
+
 #include "common/base/level.h"
 
 namespace controller::cluster {
@@ -10,7 +13,32 @@ void mark_groups_ahead(meta::Link& link, const meta::Image& image) {
     link.groups_ahead_since = image.offset().value();
 }
 
+bool has_all(const std::vector<std::string>& patterns, const std::vector<std::string>& wanted) {
+  return std::ranges::all_of(
+      wanted, [&](const std::string& each) { return std::ranges::count(patterns, each) > 0; });
+}
+
+bool has_mirrors(const meta::Link& link, const meta::Image& image) {
+  for (const auto& [name, topic] : image.topics()) {
+    if (topic->is_mirror() && topic->mirror->link == link.name) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+meta::Link link_after_update(meta::Link link, const meta::Link& before, const meta::Image& image) {
+  link.first_offsets_since = before.first_offsets_since;
+  link.groups_ahead_since = before.groups_ahead_since;
+  link.early_failover_at = before.early_failover_at;
+  if ((has_all(before.groups, link.groups) &&
+       has_all(link.excluded_groups, before.excluded_groups)) ||
+      !has_mirrors(link, image))
+    return link;
+  mark_groups_ahead(link, image);
+  link.first_offsets_since = link.groups_ahead_since;
+  return link;
+}
 
 meta::Link link_after_sync(meta::Link link, const proto::SyncLinkRequest& request,
                            bool adds_partitions, const meta::Image& image) {

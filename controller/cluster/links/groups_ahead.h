@@ -13,6 +13,8 @@ namespace controller::cluster {
 // offsets may have been copied already, and a new partition lacks its groups' offsets.
 meta::Link link_after_sync(meta::Link link, const proto::SyncLinkRequest& request,
                            bool adds_partitions, const meta::Image& image);
+// The groups that an update adds lack their offsets too.
+meta::Link link_after_update(meta::Link link, const meta::Link& before, const meta::Image& image);
 meta::Link link_after_mirror_changes(meta::Link link, const std::vector<proto::Record>& changes,
                                      const meta::Image& image);
 

@@ -54,6 +54,27 @@ TEST_F(GroupsAhead, TracksFirstOffsetsByThemselves) {
   EXPECT_NE(stored().first_offsets_since, 0);
 }
 
+// Goal: consumers of a group that is added wait for its offsets, and a narrower selection stops
+// none.
+TEST_F(GroupsAhead, BeginsWhenAnUpdateMayAddGroups) {
+  const auto awaits_offsets_after = [&](std::vector<std::string> groups,
+                                        std::vector<std::string> excluded) {
+    auto request = sync_request();
+    request.set_first_offsets_with(stored().first_offsets_since);
+    request.set_caught_up_with(stored().groups_ahead_since);
+    sync(request);
+    link.groups = std::move(groups);
+    link.excluded_groups = std::move(excluded);
+    update();
+    EXPECT_EQ(stored().groups_ahead_since, stored().first_offsets_since);
+    return stored().first_offsets_since != 0;
+  };
+  EXPECT_FALSE(awaits_offsets_after({"*"}, {"moved"}));
+  EXPECT_TRUE(awaits_offsets_after({"*"}, {}));
+  EXPECT_FALSE(awaits_offsets_after({}, {}));
+  EXPECT_TRUE(awaits_offsets_after({"a"}, {}));
+}
+
 // Goal: a resync counts, because it may drop results.
 TEST_F(GroupsAhead, BeginsWithAResync) {
   catch_up_with(stored().groups_ahead_since);
