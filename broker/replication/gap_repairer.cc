@@ -200,18 +200,21 @@ io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> p
                                                     Lacking lacking) {
   const Partition::Bounds bounds = partition->bounds();
   base::Offset until = lacking.until;
-  const bool is_recorded = node_.loss_reports->record(
-      {.kind = meta::LossKind::kSkipped,
-       .topic = partition->topic(),
-       .topic_id = partition->topic_id(),
-       .partition = partition->index(),
-       .start = gap.from,
-       .end = until,
-       .message = "The file of a segment is missing and no replica has its records, so consumers "
-                  "skip them. Transactions that ended among them count as aborted."});
+  const bool moves_start = gap.from == bounds.start && until <= bounds.visible;
+  std::string message =
+      "The file of a segment is missing and no replica has its records, so consumers skip them. "
+      "Transactions that ended among them count as aborted.";
+  if (moves_start) message += " If a link has copied them, acknowledging deletes that copy.";
+  const bool is_recorded = node_.loss_reports->record({.kind = meta::LossKind::kSkipped,
+                                                       .topic = partition->topic(),
+                                                       .topic_id = partition->topic_id(),
+                                                       .partition = partition->index(),
+                                                       .start = gap.from,
+                                                       .end = until,
+                                                       .message = std::move(message)});
   if (!is_recorded) co_return Attempt{};
   std::string aborted;
-  if (gap.from == bounds.start && until <= bounds.visible) {
+  if (moves_start) {
     co_await io::wait_for<void>(
         [&](auto done) { node_.hosting->move_starts({{partition, until}}, std::move(done)); });
     if (partition->bounds().start < until) co_return Attempt{};

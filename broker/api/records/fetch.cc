@@ -81,6 +81,7 @@ FetchOperation::FetchOperation(Context& context, const wire::FetchRequest& reque
       zone_meter_(context, request.rack_id, follower_),
       may_(context.may),
       is_impostor_(follower_ && !may_.act_as_broker(follower_->id.value())),
+      is_link_(!follower_ && context.use.software_name == "moldau-link"),
       application_(follower_ ? std::nullopt : application_of(context)),
       quota_(follower_ || context.node.restoring ? Quota()
                                                  : context.caller.quota(auth::QuotaKind::kFetch)) {

@@ -110,6 +110,7 @@ class FetchOperation final : public PartitionListener,
   bool warm_up();
   bool is_throttled();
   void answer();
+  void hide_lost_starts();
   bool is_in_response(const Item& item) const;
   bool is_behind(const Item& item) const;
   static base::Offset watermark_to_pass(const Item& item);
@@ -142,6 +143,7 @@ class FetchOperation final : public PartitionListener,
   const ZoneMeter zone_meter_;
   const Permit may_;
   const bool is_impostor_;  // it says that it follows, and is no broker
+  const bool is_link_;      // Another cluster's link sends it.
   const std::optional<group::Fetcher> application_;
   // The application is below the log's start in these topics. They are looked up only once.
   std::set<std::string> passed_topics_;

@@ -4,6 +4,7 @@
 
 #include "broker/api/leader_hints.h"
 #include "broker/api/records/fetch.h"
+#include "broker/link/core/lost_starts.h"
 #include "broker/node/stats.h"
 #include "broker/partition/replication_throttle.h"
 
@@ -62,6 +63,19 @@ bool FetchOperation::is_throttled() {
   return wait > base::Duration();
 }
 
+// A follower tells the real start, by which a mirror that is behind confirms where it must go on.
+void FetchOperation::hide_lost_starts() {
+  const LostStarts starts(node_.image());
+  if (starts.is_empty()) return;
+  for (Item& item : items_) {
+    if (item.answer.error != ErrorCode::kNone || !item.partition ||
+        !item.partition->bounds().is_leader)
+      continue;
+    item.answer.log_start = starts.start_for_link(item.partition->topic_id(),
+                                                  item.partition->index(), item.answer.log_start);
+  }
+}
+
 void FetchOperation::answer() {
   answered_ = true;
   wire::FetchResponse response;
@@ -77,6 +91,7 @@ void FetchOperation::answer() {
     if (!plan_.incremental) reactor_.fetch_sessions->drop(std::exchange(response.session_id, 0));
     return reply_(response);
   }
+  if (is_link_) hide_lost_starts();
   const FetchKey* last = nullptr;
   for (auto& item : items_) {
     if (!is_in_response(item)) continue;

@@ -1,0 +1,27 @@
+#include "broker/link/core/lost_starts.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+namespace broker {
+
+LostStarts::LostStarts(meta::ImagePtr image) : image_(std::move(image)) {
+  for (const auto& [id, loss] : image_->losses()) {
+    if ((loss->kind == meta::LossKind::kSkipped || loss->kind == meta::LossKind::kDropped) &&
+        !loss->is_acknowledged && loss->end != meta::Loss::kUnknownEnd)
+      losses_.push_back(loss.get());
+  }
+  std::ranges::sort(losses_, std::ranges::greater(), &meta::Loss::start);
+}
+
+base::Offset LostStarts::start_for_link(const base::Uuid& topic_id, std::int32_t partition,
+                                        base::Offset start) const {
+  for (const meta::Loss* loss : losses_) {
+    if (loss->topic_id == topic_id && loss->partition == partition && start <= loss->end)
+      start = std::min(start, loss->start);
+  }
+  return start;
+}
+
+}  // namespace broker

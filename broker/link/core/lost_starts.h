@@ -1,0 +1,28 @@
+// A leader that loses its oldest records raises its log start offset. A mirror deletes what lies
+// below that offset, although it may have the last copy of those records. A link is therefore told
+// the earlier offset until somebody acknowledges the loss. It is pure.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "common/meta/image.h"
+#include "common/meta/tier/loss.h"
+
+namespace broker {
+
+class LostStarts {
+ public:
+  explicit LostStarts(meta::ImagePtr image);
+
+  bool is_empty() const { return losses_.empty(); }
+  // Returns where the partition's log would start without its unacknowledged losses.
+  base::Offset start_for_link(const base::Uuid& topic_id, std::int32_t partition,
+                              base::Offset start) const;
+
+ private:
+  meta::ImagePtr image_;
+  std::vector<const meta::Loss*> losses_;  // Those that begin at the highest offsets come first.
+};
+
+}  // namespace broker
