@@ -91,6 +91,7 @@ class MirrorSet {
     std::int32_t finished_attempt = 0;
     std::int32_t ranged_attempt = 0;   // This resync has compared the two logs' start offsets.
     std::int32_t emptied_attempt = 0;  // This resync has begun a new copy.
+    base::Offset kept_end{INT64_MAX};  // Its truncations have left the records below this.
     // A TombstoneCheck leaves one of these: how far the copy may go on, or why it may not.
     std::shared_ptr<const CheckedTail> checked_tail;
     std::string missed;

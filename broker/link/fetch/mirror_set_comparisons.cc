@@ -1,5 +1,6 @@
 // MirrorSet: how it finds that the source has other records in a leader epoch of the mirror's, as
 // it does after a restore of its disks. The epochs cannot show that, so it compares one batch.
+#include <algorithm>
 #include <utility>
 
 #include "broker/link/core/kept_gaps.h"
@@ -158,10 +159,12 @@ io::Task<void> MirrorSet::compare_unverified() {
 
 bool MirrorSet::has_reported_kept_gaps(Items::iterator at) {
   if (!link_.reverse) return true;
-  const Partition::Bounds bounds = at->second.partition->bounds();
+  const Item& item = at->second;
+  const base::Offset end = std::min(item.kept_end, item.partition->bounds().end);
   const auto losses = node_.loss_reports->of(at->first.topic_id, at->first.partition);
   bool are_recorded = true;
-  for (meta::Loss& loss : losses_for_kept_gaps(losses, bounds.start, bounds.end, link_.name))
+  for (meta::Loss& loss : losses_for_kept_gaps(losses, item.feed->source_start(), end, link_.name,
+                                               item.mirror().promoted_epoch))
     are_recorded = node_.loss_reports->record(std::move(loss)) && are_recorded;
   return are_recorded;
 }

@@ -224,7 +224,9 @@ void MirrorSet::cut(Items::iterator at, const TruncationReason& reason,
       if (skipped) on_skipped(shorter, *skipped);
       shorter.missed.clear();
       shorter.checked_tail = nullptr;
-      if (const auto bounds = shorter.partition->bounds(); bounds.start == bounds.end) {
+      const Partition::Bounds bounds = shorter.partition->bounds();
+      shorter.kept_end = std::min(shorter.kept_end, bounds.end);
+      if (bounds.start == bounds.end) {
         shorter.emptied_attempt = shorter.mirror().attempt;
         set_problem(shorter, Reported::NONE, "");
       }
