@@ -33,10 +33,18 @@ bool may_start_consumer(const AskedOffsets& asked) {
   return asked.request.topics || !asked.wants_repeats;
 }
 
-// The group had lost its place before the copy began, but a client got a provisional offset before
-// the link had copied that place. It may have read on from the first copied record.
-bool has_passed_lost_place(const meta::Topic& topic, const group::FetchedOffset& offset) {
-  return offset.repeat.is_used() && offset.offset < first_copied_offset(topic, offset.at.partition);
+// A provisional offset passes the records that were never copied, and no client gets a lower one
+// afterwards. The link may replace it with one of those records, and then reports a loss itself.
+void pass_uncopied_records(const meta::Topic& topic, std::int64_t start,
+                           group::FetchedOffset& offset) {
+  const std::int64_t first = first_copied_offset(topic, offset.at.partition);
+  const group::Repeat& repeat = offset.repeat;
+  std::int64_t least = repeat.is_used() && repeat.end >= first ? first : 0;
+  if (is_provisional(offset))
+    least = std::max(std::min(least, repeat.start), start <= first ? start : 0);
+  if (offset.offset >= least) return;
+  offset.offset = least;
+  offset.leader_epoch = -1;
 }
 
 // With an offset below the log's start, auto.offset.reset could skip the records that are left. The
@@ -44,20 +52,15 @@ bool has_passed_lost_place(const meta::Topic& topic, const group::FetchedOffset&
 void raise_to_log_start(const AskedOffsets& asked, const meta::Topic& topic, std::int64_t start,
                         group::FetchedOffset& held, std::vector<meta::Loss>& losses) {
   const std::int64_t first = first_copied_offset(topic, held.at.partition);
-  // Any other group that had lost its place before the copy began behaves as it did at the source.
-  const bool may_rise = held.leader_epoch == kHeldOffsetEpoch || is_provisional(held) ||
-                        has_passed_lost_place(topic, held) || held.offset >= first;
-  const bool has_lost_nothing = is_provisional(held) && (start <= first || topic.is_mirror());
-  // The link is still going to raise a provisional one, and a repeat protects its consumers
-  // meanwhile. They keep getting the offset at which that repeat began.
-  const std::int64_t raised =
-      has_lost_nothing && start > first ? std::min(held.repeat.start, first) : start;
-  if (held.offset >= raised || !may_rise) return;
-  held.offset = raised;
-  held.leader_epoch = -1;
-  if (has_lost_nothing || !may_start_consumer(asked) ||
-      (!asked.request.topics && topic.is_mirror()))
+  // A group that had lost its place before the copy began behaves as it did at the source.
+  if (held.offset >= start ||
+      (held.leader_epoch != kHeldOffsetEpoch && !is_provisional(held) && held.offset < first))
     return;
+  // The link is still going to raise this one, and a repeat protects its consumers meanwhile.
+  if (is_provisional(held) && topic.is_mirror()) return;
+  held.offset = start;
+  held.leader_epoch = -1;
+  if (!may_start_consumer(asked) || (!asked.request.topics && topic.is_mirror())) return;
   losses.push_back(
       {.kind = meta::LossKind::kApplication,
        .application = asked.request.group_id,
@@ -88,7 +91,6 @@ bool is_marked_as_earlier(const group::FetchedOffset& offset) {
 
 bool rises_with_log_start(const meta::Image& image, const group::FetchedOffset& offset) {
   return is_rewound(offset) || is_provisional(offset) ||
-         has_passed_lost_place(*image.topic(offset.at.topic), offset) ||
          may_be_held(image, {offset.at.topic, offset.at.partition}, offset.leader_epoch);
 }
 
@@ -111,9 +113,10 @@ const meta::Topic* copied_topic_of(const meta::Image& image, const group::Fetche
 bool limit_followed(const AskedOffsets& asked, const meta::Image& image,
                     const FollowedBounds& bounds, group::FetchedOffset& each,
                     std::vector<meta::Loss>& losses) {
+  const meta::Topic& topic = *image.topic(each.at.topic);
+  pass_uncopied_records(topic, bounds.log_start, each);
   each.offset = std::min(each.offset, bounds.promotion);
   if (!rises_with_log_start(image, each)) return false;
-  const meta::Topic& topic = *image.topic(each.at.topic);
   const bool is_set_back =
       is_marked_as_earlier(each) ||
       each.offset >= std::min(bounds.log_start, first_copied_offset(topic, each.at.partition));

@@ -97,6 +97,7 @@ TEST_F(CopiedOffsets, AProvisionalOffsetStaysAtTheFirstCopiedRecordWhenThatIsDel
     offset().offset = 30;  // Only the repeat is stored.
     EXPECT_TRUE(fetch({{log_start}}).losses.empty());
     EXPECT_EQ(offset().offset, 40);
+    ask_for_listing();
   }
 }
 
@@ -105,9 +106,13 @@ TEST_F(CopiedOffsets, AGroupThatHadLostItsPlaceKeepsItUnlessAClientGotALaterOffs
   EXPECT_TRUE(fetch({{40}}).losses.empty());
   EXPECT_EQ(offset().offset, 30);
 
-  offset().repeat = {40, 90, {7}};
-  EXPECT_EQ(fetch({{40}}).losses.at(0).application, "g");
+  offset().repeat = {30, 90, {7}};
+  fetch({{40}});
   EXPECT_EQ(offset().offset, 40);
+
+  offset().offset = 30;
+  fetched.has_members = true;
+  EXPECT_EQ(fetch({{60}}).deleted.at(0).offset, 40);
 }
 
 TEST_F(CopiedOffsets, AClientGetsNoOffsetWhoseRepeatIsNotStored) {

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "broker/group/offsets/repeat.h"
 #include "broker/link/core/promotion_query.h"
+#include "broker/link/core/repeated_records.h"
 #include "broker/link/sync/group_pass.h"
 #include "common/base/level.h"
 
@@ -47,6 +49,33 @@ void GroupSync::Group::add_offsets_for_unstable(const meta::Image& image) {
         {partition, {.offset = 0, .metadata = std::string(kProvisionalOffsetMetadata)}});
   }
   std::ranges::sort(commits, {}, &Commit::partition);
+}
+
+// A client that has got a provisional offset does not notice that the source had deleted the
+// group's own. The repeat that shows this keeps its unknown end until the loss is stored.
+void GroupSync::report_lost_places(const meta::Image& image, Group& group) {
+  if (!group.here) return;
+  for (const auto& [partition, ours] : group.here->committed) {
+    const auto theirs = group.source.committed.find(partition);
+    const auto start = group.here->repeat_starts.find(partition);
+    const meta::Topic* topic = image.topic(partition.first);
+    if (ours.repeat_end != group::Repeat::kUnknownEnd || theirs == group.source.committed.end() ||
+        topic == nullptr)
+      continue;
+    const std::int64_t place = std::max(theirs->second.offset, theirs->second.repeat_end);
+    const bool has_got_place = start != group.here->repeat_starts.end() && start->second == place;
+    if (has_got_place || place >= first_copied_offset(*topic, partition.second)) continue;
+    if (host_.record({.kind = meta::LossKind::kApplication,
+                      .application = group.status.name,
+                      .message = "The source had deleted records of " + partition.first +
+                                 " that this group had not read, before the link began to copy. A "
+                                 "client asked for its offset before the link knew it, so the "
+                                 "group goes on at the first copied record without an error. Check "
+                                 "its output. If nobody uses the group, delete it."}))
+      continue;
+    group.repeat_ends.erase(partition);
+    std::erase(group.unbounded, partition);
+  }
 }
 
 void GroupSync::report_first_offsets(Pass& pass, Group& group) {

@@ -217,6 +217,7 @@ io::Task<void> GroupSync::read_local(Pass& pass, std::vector<Group>& groups) {
   for (Group& group : groups) {
     if (group.source.is_empty() && group.gone.empty()) group.status.has_moved = true;
     group.find_repeat_ends();
+    report_lost_places(*image, group);
     std::erase_if(group.unbounded, [&](const auto& each) {
       return followed_topic(pass.link, *image, each) == nullptr;
     });

@@ -123,6 +123,7 @@ class GroupSync {
   io::Task<void> read_ended_epochs(Pass& pass, meta::ImagePtr image, const TopicListing* source,
                                    const std::vector<Group>& groups, Limits& limits);
   void decide(Pass& pass, const meta::Image& image, const Limits& limits, Group& group);
+  void report_lost_places(const meta::Image& image, Group& group);
   void report_first_offsets(Pass& pass, Group& group);
   void remove_gone_offsets(const Limits& limits, Group& group);
   io::Task<void> await_results(Pass& pass, meta::ImagePtr image, std::vector<Group>& groups);

@@ -66,6 +66,27 @@ TEST_F(LinkGroupPass, EndsARepeatAtTheSourcesEndAfterAResetOrADeletion) {
   }
 }
 
+// Goal: a consumer that has started early may have passed the offset that the source had deleted.
+TEST_F(LinkGroupPass, ReportsALostPlaceBeforeItEndsTheRepeat) {
+  meta::Mirror late = TestLinkImage::mirror("t");
+  late.created_ms = 1;
+  late.first_offsets = {30};
+  here.set_mirror("t", late);
+  const auto pass_with_repeat_from = [&](std::int64_t start, std::int64_t source_offset) {
+    ours.groups["g"] = {
+        .offsets = {{"t", 33}}, .state = "Stable", .repeat = {start, group::Repeat::kUnknownEnd}};
+    pass_at(source_offset);
+    return ours.groups["g"].repeat.end;
+  };
+  pass_with_repeat_from(30, 30);
+  pass_with_repeat_from(10, 10);
+  EXPECT_TRUE(losses.empty());
+  EXPECT_EQ(pass_with_repeat_from(30, 10), 100);
+  EXPECT_EQ(losses.at(0).application, "g");
+  is_cut_off = true;
+  EXPECT_EQ(pass_with_repeat_from(30, 10), group::Repeat::kUnknownEnd);
+}
+
 // Goal: a clamped offset is behind only while the mirror can still reach the source's.
 TEST_F(LinkGroupPass, ClampsToTheMirrorAndToThePromotion) {
   ours.end = 40;

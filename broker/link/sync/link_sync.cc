@@ -187,6 +187,8 @@ meta::ImagePtr LinkSync::image_for(const meta::Link& link) const {
   return node_.image();
 }
 
+bool LinkSync::record(meta::Loss loss) { return node_.loss_reports->record(std::move(loss)); }
+
 io::Task<client::Try<proto::SyncLinkReply>> LinkSync::submit(proto::SyncLinkRequest request) {
   request.set_broker_id(node_.broker_id.value());
   request.set_broker_epoch(node_.registrar->epoch().value());

@@ -46,6 +46,7 @@ class LinkSync : public SyncHost {
   const config::BrokerConfig& config() const override { return node_.config; }
   meta::ImagePtr image_for(const meta::Link& link) const override;
   io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) override;
+  bool record(meta::Loss loss) override;
 
   io::Task<void> follow_topics(Term& term);
   io::Task<void> follow_groups(Term& term);

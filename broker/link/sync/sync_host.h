@@ -5,6 +5,7 @@
 #include "common/client/client.h"
 #include "common/config/broker_config.h"
 #include "common/meta/image.h"
+#include "common/meta/tier/loss.h"
 
 namespace proto {
 class SyncLinkReply;
@@ -25,6 +26,8 @@ class SyncHost {
   virtual meta::ImagePtr image_for(const meta::Link& link) const = 0;
   // Fills in who asks, calls the controller, and waits until the image has the changes.
   virtual io::Task<client::Try<proto::SyncLinkReply>> submit(proto::SyncLinkRequest request) = 0;
+  // Returns whether the loss is stored. If it is not, it will be soon.
+  virtual bool record(meta::Loss loss) = 0;
 };
 
 }  // namespace broker

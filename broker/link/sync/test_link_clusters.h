@@ -234,6 +234,10 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
     reply.set_offset(controller_offset);
     co_return reply;
   }
+  bool record(meta::Loss loss) override {
+    losses.push_back(std::move(loss));
+    return !is_cut_off;
+  }
 
   void add_mirror(const std::string& name) {
     there.topics[name] = 1;
@@ -245,6 +249,7 @@ class TestLinkClusters : public client::TestCluster, public SyncHost {
   TestLinkImage here;
   std::shared_ptr<config::SecurityConfig> security = std::make_shared<config::SecurityConfig>();
   std::vector<proto::SyncLinkRequest> submitted;
+  std::vector<meta::Loss> losses;
   bool is_cut_off = false;
   std::int64_t controller_offset = -1;
 

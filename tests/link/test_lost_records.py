@@ -1,0 +1,122 @@
+"""One cluster has lost records that the other one still has, or a group starts before the link knows its offset."""
+
+from pathlib import Path
+from typing import Any
+
+from confluent_kafka import Consumer, Producer, TopicPartition
+
+from harness.checks import check, equal
+from harness.link import TIMEOUT, Sites, offsets
+from harness.process import start_together
+from harness.suite import Suite
+from link.clients import READING, Reader, check_exactly_once, commit, committed, read_all, write
+from link.steps import await_caught_up, create_topic, mirror_all, run_tests, two_nodes
+from link.test_retention import losses
+
+ONE_BROKER = {"offsets.topic.replication.factor": 1}
+
+
+def lost_ranges(sites: Sites, bootstrap: str) -> list[tuple[int, int]]:
+    return [(each["start_offset"], each["end_offset"]) for each in losses(sites, bootstrap)]
+
+
+def mirrored_segments(sites: Sites) -> Any:
+    """Returns two clusters and their link. The topic `t` has ten records, two in each segment."""
+    east, west = (sites.new_cluster(1, 1, ONE_BROKER) for _ in range(2))
+    start_together(east.members() + west.members())
+    create_topic(sites, east.bootstrap, "t", 1, "internal.segment.bytes=1000")
+    producer = Producer({"bootstrap.servers": east.bootstrap})
+    for _ in range(10):
+        producer.produce("t", "x" * 400)
+        equal(producer.flush(TIMEOUT), 0, "the records without an answer")
+    return east, west, mirror_all(sites, east.bootstrap, west.bootstrap)
+
+
+def lose_first_segment(broker: Any) -> None:
+    broker.stop()
+    for file in Path(broker.partition_folder("t", 0)).glob("0" * 20 + ".*"):
+        file.unlink()
+
+
+def keep_until_acknowledged(sites: Sites) -> None:
+    east, west, link = mirrored_segments(sites)
+    a, b = east.bootstrap, west.bootstrap
+    lose_first_segment(east.brokers[0])
+    east.brokers[0].start()
+    link.until("the source gives up its first records", lambda: offsets(a, "t") == [(2, 10)])
+    for end in 11, 12:  # The second record follows an answer that the mirror has acted on.
+        write(a, ["t"], 1)
+        link.until("the mirror has the new record", lambda end=end: offsets(b, "t")[0][1] == end)
+    await_caught_up(link)
+    equal([record.offset for record in read_all(b, ["t"])], list(range(12)), "the mirror's records")
+    check("acknowledging deletes that copy" in losses(sites, a)[0]["message"], losses(sites, a))
+    sites.commands(a).run("loss", "acknowledge", "--all")
+    link.until("the mirror follows the source's start", lambda: offsets(b, "t") == [(2, 12)])
+
+
+def keep_on_the_way_back(sites: Sites) -> None:
+    east, west, link = mirrored_segments(sites)
+    a, b = east.bootstrap, west.bootstrap
+    lose_first_segment(east.brokers[0])
+    link.run("failover", "--yes")
+    link.run("delete", "--yes")
+    east.brokers[0].start()
+    back = sites.link(a, "back")
+    back.until("the former primary gives up its first records", lambda: offsets(a, "t") == [(2, 10)])
+    sites.commands(a).run("loss", "acknowledge", "--all")
+    back.run("reverse", "--source", b, "--groups", "*", "--yes")
+    await_caught_up(back)
+    equal(lost_ranges(sites, a), [(0, 2)], "the losses after the reversal")
+    back.run("promote", "--yes")
+    back.run("delete", "--yes")
+    link.run("reverse", "--source", a, "--groups", "*", "--yes")
+    write(a, ["t"], 1)
+    await_caught_up(link)
+    equal([record.offset for record in read_all(b, ["t"])], list(range(11)), "the standby's records")
+
+
+def add_group_while_paused(sites: Sites) -> None:
+    a, b = (node.bootstrap for node in two_nodes(sites))
+    create_topic(sites, a, "t", 1)
+    written = write(a, ["t"], 40)
+    commit(a, "late", "t", [15])
+    link = sites.link(b, "dr")
+    link.run("create", "--source", a, "--topics", "*", "--groups", "other")
+    await_caught_up(link)
+    link.run("pause")
+    link.run("update", "--groups", "*")
+    read = Reader("late", b, ["t"], continues=True).start().stop_after(len(written))
+    check_exactly_once(read, written, "the group, which repeats records")
+
+
+def start_before_a_lost_place_is_copied(sites: Sites) -> None:
+    a, b = (node.bootstrap for node in two_nodes(sites))
+    create_topic(sites, a, "t", 1)
+    write(a, ["t"], 40)
+    producer = Producer({"bootstrap.servers": a, "transactional.id": "hides-the-offsets"})
+    producer.init_transactions(TIMEOUT)
+    producer.begin_transaction()
+    for group in "early", "idle":
+        commit(a, group, "t", [2])
+        consumer = Consumer({"bootstrap.servers": a, "group.id": group, **READING})
+        producer.send_offsets_to_transaction([TopicPartition("t", 0, 3)], consumer.consumer_group_metadata(), TIMEOUT)
+        consumer.close()
+    sites.commands(a).run("topic", "delete-records", "t", "--before", "10", "--yes")
+    link = sites.link(b, "dr")
+    link.run("create", "--source", a, "--topics", "*", "--groups", "*")
+    link.await_same_logs(a, ["t"])
+    equal(Reader("early", b, ["t"], continues=True).start().stop_after(30)[0].offset, 10, "the first record")
+    producer.abort_transaction(TIMEOUT)
+    await_caught_up(link)
+    link.until("the loss", lambda: losses(sites, b))
+    equal(committed(b, "idle", "t")[0][0], 2, "the offset of the group that no client has asked for")
+    equal([each["application"] for each in losses(sites, b)], ["early"], "the groups with a loss")
+
+
+def run_lost_records(suite: Suite, sites: Sites) -> None:
+    run_tests(suite, sites, {
+        "lost records: a mirror keeps them until the source acknowledges": keep_until_acknowledged,
+        "lost records: the way back reports and keeps them": keep_on_the_way_back,
+        "lost records: a group that is added to a paused link skips none": add_group_while_paused,
+        "lost records: a group that starts before its deleted offset is copied": start_before_a_lost_place_is_copied},
+        long=True)
