@@ -16,7 +16,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
     message(FATAL_ERROR "The preset gcc needs GCC 16 or newer, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}.")
   endif()
-  add_compile_options(-Wall -Wextra -Wno-attributes -Wno-missing-field-initializers -fno-omit-frame-pointer)
+  # GCC does not know clang's attributes for locks, and cannot parse the arguments of this one.
+  add_compile_options(-Wno-attributes "-Dacquire_capability(...)=")
+  # The last three come from the frames of coroutines, GoogleTest's macros and Abseil's headers.
+  add_compile_options(-Wall -Wextra -fno-omit-frame-pointer -Wno-missing-field-initializers -Wno-subobject-linkage
+                      -Wno-dangling-else -Wno-cpp)
 else()
   add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wthread-safety -Werror -Werror=switch
                       -Wno-missing-field-initializers -fno-omit-frame-pointer)

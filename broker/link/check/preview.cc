@@ -1,6 +1,7 @@
 #include "broker/link/check/preview.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "broker/link/core/limits.h"
@@ -314,6 +315,10 @@ io::Task<void> read_acls_to_preview(const CheckCall& call, PreviewState& state) 
   }
 }
 
+constexpr std::array kPreviewReads{read_topic_permissions, read_configs_to_preview,
+                                   count_records_to_copy,  count_bytes_to_copy,
+                                   read_groups_to_preview, read_acls_to_preview};
+
 std::string unreadable_source(const client::Error& error) {
   return failed_check(wire::ErrorCode::kInvalidRequest,
                       "The source cannot be read: " + cause_of(error) + ".");
@@ -346,10 +351,8 @@ io::Task<std::string> preview_link(CheckCall call) {
   }
   if (!co_await compute_aside(call, [state] { state->plan_topics(); })) co_return "";
   std::vector<io::Task<void>> reads;
-  for (const auto read : {read_topic_permissions, read_configs_to_preview, count_records_to_copy,
-                          count_bytes_to_copy, read_groups_to_preview, read_acls_to_preview}) {
-    reads.push_back(read(call, *state));
-  }
+  reads.reserve(kPreviewReads.size());
+  for (const auto read : kPreviewReads) reads.push_back(read(call, *state));
   co_await admin::run_all(std::move(reads));
   if (!co_await compute_aside(call, [state] { state->write_reply(); })) co_return "";
   co_return std::move(state->reply);
