@@ -29,7 +29,9 @@ def mirrored_segments(sites: Sites) -> Any:
     for _ in range(10):
         producer.produce("t", "x" * 400)
         equal(producer.flush(TIMEOUT), 0, "the records without an answer")
-    return east, west, mirror_all(sites, east.bootstrap, west.bootstrap)
+    link = mirror_all(sites, east.bootstrap, west.bootstrap)
+    await_caught_up(link)
+    return east, west, link
 
 
 def lose_first_segment(broker: Any) -> None:
