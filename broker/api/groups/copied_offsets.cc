@@ -39,7 +39,7 @@ void pass_uncopied_records(const meta::Topic& topic, std::int64_t start,
                            group::FetchedOffset& offset) {
   const std::int64_t first = first_copied_offset(topic, offset.at.partition);
   const group::Repeat& repeat = offset.repeat;
-  std::int64_t least = repeat.is_used() && repeat.end >= first ? first : 0;
+  std::int64_t least = repeat.is_used() && repeat.end > first ? first : 0;
   if (is_provisional(offset))
     least = std::max(std::min(least, repeat.start), start <= first ? start : 0);
   if (offset.offset >= least) return;

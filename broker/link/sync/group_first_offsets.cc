@@ -52,7 +52,8 @@ void GroupSync::Group::add_offsets_for_unstable(const meta::Image& image) {
 }
 
 // A client that has got a provisional offset does not notice that the source had deleted the
-// group's own. The repeat that shows this keeps its unknown end until the loss is stored.
+// group's own. The repeat that shows this keeps its unknown end until the loss is stored, and then
+// holds the group at the first copied record until it has read that.
 void GroupSync::report_lost_places(const meta::Image& image, Group& group) {
   if (!group.here) return;
   for (const auto& [partition, ours] : group.here->committed) {
@@ -64,17 +65,23 @@ void GroupSync::report_lost_places(const meta::Image& image, Group& group) {
       continue;
     const std::int64_t place = std::max(theirs->second.offset, theirs->second.repeat_end);
     const bool has_got_place = start != group.here->repeat_starts.end() && start->second == place;
-    if (has_got_place || place >= first_copied_offset(*topic, partition.second)) continue;
-    if (host_.record({.kind = meta::LossKind::kApplication,
-                      .application = group.status.name,
-                      .message = "The source had deleted records of " + partition.first +
-                                 " that this group had not read, before the link began to copy. A "
-                                 "client asked for its offset before the link knew it, so the "
-                                 "group goes on at the first copied record without an error. Check "
-                                 "its output. If nobody uses the group, delete it."}))
-      continue;
+    const std::int64_t first = first_copied_offset(*topic, partition.second);
+    if (has_got_place || place >= first) continue;
     group.repeat_ends.erase(partition);
     std::erase(group.unbounded, partition);
+    const bool is_stored = host_.record(
+        {.kind = meta::LossKind::kApplication,
+         .application = group.status.name,
+         .message = "The source had deleted records of " + partition.first +
+                    " that this group had not read, before the link began to copy. A client asked "
+                    "for its offset before the link knew it, so the group goes on at the first "
+                    "copied record without an error. Check its output. If nobody uses the group, "
+                    "delete it."});
+    if (is_stored) {
+      group.repeat_ends[partition] = first + 1;
+    } else {
+      group.here->unstable.insert(partition);  // A commit would move the repeat's start.
+    }
   }
 }
 

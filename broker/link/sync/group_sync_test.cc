@@ -81,10 +81,15 @@ TEST_F(LinkGroupPass, ReportsALostPlaceBeforeItEndsTheRepeat) {
   pass_with_repeat_from(30, 30);
   pass_with_repeat_from(10, 10);
   EXPECT_TRUE(losses.empty());
-  EXPECT_EQ(pass_with_repeat_from(30, 10), 100);
+  EXPECT_EQ(pass_with_repeat_from(30, 10), 31);
+  EXPECT_EQ(pass_with_repeat_from(0, 10), 31);
   EXPECT_EQ(losses.at(0).application, "g");
   is_cut_off = true;
   EXPECT_EQ(pass_with_repeat_from(30, 10), group::Repeat::kUnknownEnd);
+  ours.groups["g"] = {.offsets = {{"t", 30}}, .repeat = {30, group::Repeat::kUnknownEnd}};
+  ours.groups["g"].marked = 30;
+  groups.emplace(*this);
+  EXPECT_EQ(pass(), "30 behind");
 }
 
 // Goal: a clamped offset is behind only while the mirror can still reach the source's.
