@@ -63,12 +63,14 @@ bool FetchOperation::is_throttled() {
   return wait > base::Duration();
 }
 
-// A follower tells the real start, by which a mirror that is behind confirms where it must go on.
+// A mirror that has not copied up to the real start is told that one, because it must notice what
+// it skips. It asks the followers to confirm that, so they always tell the real start.
 void FetchOperation::hide_lost_starts() {
   const LostStarts starts(node_.image());
   if (starts.is_empty()) return;
   for (Item& item : items_) {
     if (item.answer.error != ErrorCode::kNone || !item.partition ||
+        item.target->fetch_offset < item.answer.log_start.value() ||
         !item.partition->bounds().is_leader)
       continue;
     item.answer.log_start = starts.start_for_link(item.partition->topic_id(),

@@ -165,8 +165,9 @@ void compare_bounds(const std::string& partition, const PartitionBounds& bounds,
             ", and the source at " + std::to_string(bounds.source_start) + ".");
   } else if (bounds.mirror_start < bounds.source_start && bounds.mirror_end > bounds.source_start &&
              !is_paused) {
-    differs("The mirror has records that the source has deleted: it starts at offset " + start +
-            ", and the source at " + std::to_string(bounds.source_start) + ".");
+    differs("The mirror has records that the source has deleted or lost: it starts at offset " +
+            start + ", and the source at " + std::to_string(bounds.source_start) +
+            ". If the source reports a loss, this may be their last copy.");
   }
 }
 

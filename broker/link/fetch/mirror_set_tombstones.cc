@@ -115,6 +115,9 @@ io::Task<client::Try<void>> MirrorSet::read_for_check(Asked asked,
     if (check->skip_deleted(start)) co_return client::Try<void>();
   }
   if (auto good = admin::accepted(read.subject(), answer->error_code); !good) co_return good;
+  // Moldau passes records that it has given up at the start of its log without an error.
+  if (read.is_source && check->skip_deleted(base::Offset(answer->log_start_offset)))
+    co_return client::Try<void>();
   if (read.is_source) loops_.throttle().record(std::ssize(answer->records.bytes), home().now());
   auto take = [check, answer] {
     return check->take(answer->records.bytes, base::Offset(answer->high_watermark));
