@@ -1,5 +1,7 @@
 """One cluster has lost records that the other one still has, or a group starts before the link knows its offset."""
 
+import functools
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -20,30 +22,35 @@ def lost_ranges(sites: Sites, bootstrap: str) -> list[tuple[int, int]]:
     return [(each["start_offset"], each["end_offset"]) for each in losses(sites, bootstrap)]
 
 
+def fill_segments(bootstrap: str) -> None:
+    producer = Producer({"bootstrap.servers": bootstrap})
+    for _ in range(10):
+        producer.produce("t", "x" * 400)
+        equal(producer.flush(TIMEOUT), 0, "the records without an answer")
+
+
 def mirrored_segments(sites: Sites) -> Any:
     """Returns two clusters and their link. The topic `t` has ten records, two in each segment."""
     east, west = (sites.new_cluster(1, 1, ONE_BROKER) for _ in range(2))
     start_together(east.members() + west.members())
     create_topic(sites, east.bootstrap, "t", 1, "internal.segment.bytes=1000")
-    producer = Producer({"bootstrap.servers": east.bootstrap})
-    for _ in range(10):
-        producer.produce("t", "x" * 400)
-        equal(producer.flush(TIMEOUT), 0, "the records without an answer")
+    fill_segments(east.bootstrap)
     link = mirror_all(sites, east.bootstrap, west.bootstrap)
     await_caught_up(link)
     return east, west, link
 
 
-def lose_first_segment(broker: Any) -> None:
+def lose_segments(broker: Any, bases: Iterable[int] = (0,)) -> None:
     broker.stop()
-    for file in Path(broker.partition_folder("t", 0)).glob("0" * 20 + ".*"):
-        file.unlink()
+    for base in bases:
+        for file in Path(broker.partition_folder("t", 0)).glob(f"{base:020}.*"):
+            file.unlink()
 
 
 def keep_until_acknowledged(sites: Sites) -> None:
     east, west, link = mirrored_segments(sites)
     a, b = east.bootstrap, west.bootstrap
-    lose_first_segment(east.brokers[0])
+    lose_segments(east.brokers[0])
     east.brokers[0].start()
     link.until("the source gives up its first records", lambda: offsets(a, "t") == [(2, 10)])
     for end in 11, 12:  # The second record follows an answer that the mirror has acted on.
@@ -56,10 +63,25 @@ def keep_until_acknowledged(sites: Sites) -> None:
     link.until("the mirror follows the source's start", lambda: offsets(b, "t") == [(2, 12)])
 
 
+def report_what_was_never_copied(sites: Sites) -> None:
+    east, west, link = mirrored_segments(sites)
+    a, b = east.bootstrap, west.bootstrap
+    commit(a, "g", "t", [10])
+    await_caught_up(link)
+    link.run("pause")
+    fill_segments(a)
+    lose_segments(east.brokers[0], range(0, 12, 2))
+    east.brokers[0].start()
+    link.until("the source gives up its first records", lambda: offsets(a, "t") == [(12, 20)])
+    link.run("resume")
+    link.until("the mirror has the last record", lambda: offsets(b, "t")[0][1] == 20)
+    equal(lost_ranges(sites, b), [(10, 12)], "the mirror's losses")
+
+
 def keep_on_the_way_back(sites: Sites) -> None:
     east, west, link = mirrored_segments(sites)
     a, b = east.bootstrap, west.bootstrap
-    lose_first_segment(east.brokers[0])
+    lose_segments(east.brokers[0])
     link.run("failover", "--yes")
     link.run("delete", "--yes")
     east.brokers[0].start()
@@ -77,7 +99,7 @@ def keep_on_the_way_back(sites: Sites) -> None:
     equal([record.offset for record in read_all(b, ["t"])], list(range(11)), "the standby's records")
 
 
-def add_group_while_paused(sites: Sites) -> None:
+def add_group_while_paused(sites: Sites, is_promoted: bool = False) -> None:
     a, b = (node.bootstrap for node in two_nodes(sites))
     create_topic(sites, a, "t", 1)
     written = write(a, ["t"], 40)
@@ -85,6 +107,8 @@ def add_group_while_paused(sites: Sites) -> None:
     link = sites.link(b, "dr")
     link.run("create", "--source", a, "--topics", "*", "--groups", "other")
     await_caught_up(link)
+    if is_promoted:
+        link.run("promote", "--yes")
     link.run("pause")
     link.run("update", "--groups", "*")
     read = Reader("late", b, ["t"], continues=True).start().stop_after(len(written))
@@ -118,7 +142,9 @@ def start_before_a_lost_place_is_copied(sites: Sites) -> None:
 def run_lost_records(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "lost records: a mirror keeps them until the source acknowledges": keep_until_acknowledged,
+        "lost records: a mirror that was behind reports what it skips": report_what_was_never_copied,
         "lost records: the way back reports and keeps them": keep_on_the_way_back,
         "lost records: a group that is added to a paused link skips none": add_group_while_paused,
+        "lost records: the same after a promotion": functools.partial(add_group_while_paused, is_promoted=True),
         "lost records: a group that starts before its deleted offset is copied": start_before_a_lost_place_is_copied},
         long=True)

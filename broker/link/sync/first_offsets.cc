@@ -44,7 +44,11 @@ void FirstOffsetQuery::add(const client::TopicPartition& partition) {
       MUTANT("link-starts-groups-early"))
     return;
   const meta::Topic* topic = image->topic(partition.first);
-  if (topic != nullptr && !(topic->is_mirror() && is_topic_of(settings, topic))) return;
+  // A group that an update adds gets offsets in promoted topics too.
+  const bool is_awaited = settings.first_offsets_since != 0 && !is_provisional &&
+                          followed_topic(settings, *image, partition) != nullptr;
+  if (topic != nullptr && !is_awaited && !(topic->is_mirror() && is_topic_of(settings, topic)))
+    return;
   if (image->partition(partition.first, partition.second) == nullptr) {
     unknown.insert(partition);
   } else if (is_provisional || settings.first_offsets_since != 0 ||

@@ -53,6 +53,19 @@ TEST_F(LinkFirstOffsets, WaitsForASilentSourceOnlyWhileOffsetsMayBeMissing) {
   EXPECT_FALSE(expects("later"));
 }
 
+// Goal: a group that is added after a promotion waits too, but none does after a failover.
+TEST_F(LinkFirstOffsets, WaitsInAPromotedTopicOnlyWhileOffsetsMayBeMissing) {
+  there.groups["g"].offsets["later"] = 5;
+  here.finalize();
+  here.set_mirror("later", TestLinkImage::mirror("later", meta::MirrorState::kPromoted));
+  EXPECT_FALSE(expects("later"));
+  here.link.first_offsets_since = 7;
+  here.store_link();
+  EXPECT_TRUE(expects("later"));
+  here.set_mirror("later", TestLinkImage::mirror("later", meta::MirrorState::kFailedOver));
+  EXPECT_FALSE(expects("later"));
+}
+
 // Goal: before that can be stored, silence stops a moved group, but not a new one.
 TEST_F(LinkFirstOffsets, JudgesByTheOffsetsHereBeforeFinalization) {
   there.groups["g"].error = wire::ErrorCode::kCoordinatorLoadInProgress;

@@ -64,9 +64,9 @@ io::Task<void> GroupSync::report_groups_ahead(Pass& pass) {
 
 io::Task<void> GroupSync::confirm_results(Pass& pass) {
   const meta::ImagePtr image = host_.image_for(pass.link);
-  if (pass.lacks_first_offsets || image == nullptr || is_promoted_link(pass.link, *image))
-    co_return;
-  bool has_results = ahead_since_ != 0 && !is_ahead_unreported_;
+  if (pass.lacks_first_offsets || image == nullptr) co_return;
+  bool has_results =
+      ahead_since_ != 0 && !is_ahead_unreported_ && !is_promoted_link(pass.link, *image);
   if (has_results && !pass.followed.empty()) {
     if (!pass.has_looked) co_await look_at_ends(pass);
     has_results = barrier_.passed_look() >= ahead_look_;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "common/base/level.h"
+#include "common/meta/link_pattern.h"
 
 namespace controller::cluster {
 namespace {
@@ -13,30 +14,30 @@ void mark_groups_ahead(meta::Link& link, const meta::Image& image) {
     link.groups_ahead_since = image.offset().value();
 }
 
-bool has_all(const std::vector<std::string>& patterns, const std::vector<std::string>& wanted) {
+// A pattern that matches the text of another one matches all that the other one does.
+bool covers_all(const std::vector<std::string>& patterns, const std::vector<std::string>& wanted) {
   return std::ranges::all_of(
-      wanted, [&](const std::string& each) { return std::ranges::count(patterns, each) > 0; });
-}
-
-bool has_mirrors(const meta::Link& link, const meta::Image& image) {
-  for (const auto& [name, topic] : image.topics()) {
-    if (topic->is_mirror() && topic->mirror->link == link.name) return true;
-  }
-  return false;
+      wanted, [&](const std::string& each) { return meta::matches_any(patterns, each); });
 }
 
 }  // namespace
 
+// The link also follows offsets into promoted topics, whose results are all here.
 meta::Link link_after_update(meta::Link link, const meta::Link& before, const meta::Image& image) {
   link.first_offsets_since = before.first_offsets_since;
   link.groups_ahead_since = before.groups_ahead_since;
   link.early_failover_at = before.early_failover_at;
-  if ((has_all(before.groups, link.groups) &&
-       has_all(link.excluded_groups, before.excluded_groups)) ||
-      !has_mirrors(link, image))
+  if (image.level() < base::kLossLevel || link.groups.empty() ||
+      (covers_all(before.groups, link.groups) &&
+       covers_all(link.excluded_groups, before.excluded_groups)))
     return link;
-  mark_groups_ahead(link, image);
-  link.first_offsets_since = link.groups_ahead_since;
+  for (const auto& [name, topic] : image.topics()) {
+    const auto& mirror = topic->mirror;
+    if (!mirror || mirror->link != link.name || mirror->state == meta::MirrorState::kFailedOver)
+      continue;
+    link.first_offsets_since = image.offset().value();
+    if (topic->is_mirror()) mark_groups_ahead(link, image);
+  }
   return link;
 }
 

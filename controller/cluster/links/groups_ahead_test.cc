@@ -71,6 +71,7 @@ TEST_F(GroupsAhead, BeginsWhenAnUpdateMayAddGroups) {
   };
   EXPECT_FALSE(awaits_offsets_after({"*"}, {"moved"}));
   EXPECT_TRUE(awaits_offsets_after({"*"}, {}));
+  EXPECT_FALSE(awaits_offsets_after({"app*"}, {}));
   EXPECT_FALSE(awaits_offsets_after({}, {}));
   EXPECT_TRUE(awaits_offsets_after({"a"}, {}));
 }
