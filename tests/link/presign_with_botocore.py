@@ -15,8 +15,7 @@ def main() -> None:
                                    for name in ("auth", "awsrequest", "credentials"))
     *keys, region, date = json.load(sys.stdin)
     request = requests.AWSRequest("GET", "https://127.0.0.1/", params={"Action": "kafka-cluster:Connect"})
-    with mock.patch.object(auth, "datetime") as clock:
-        clock.datetime.utcnow.return_value = datetime.datetime.fromisoformat(date)
+    with mock.patch.object(auth, "get_current_datetime", return_value=datetime.datetime.fromisoformat(date)):
         auth.SigV4QueryAuth(credentials.Credentials(*keys), "kafka-cluster", region, 900).add_auth(request)
     print(json.dumps({name.lower(): value for name, value in urllib.parse.parse_qsl(request.url.partition("?")[2])}))
 
