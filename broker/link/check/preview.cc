@@ -1,7 +1,6 @@
 #include "broker/link/check/preview.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "broker/link/core/limits.h"
@@ -315,9 +314,18 @@ io::Task<void> read_acls_to_preview(const CheckCall& call, PreviewState& state) 
   }
 }
 
-constexpr std::array kPreviewReads{read_topic_permissions, read_configs_to_preview,
-                                   count_records_to_copy,  count_bytes_to_copy,
-                                   read_groups_to_preview, read_acls_to_preview};
+// Returns the reply, or an empty text if the call is cancelled.
+io::Task<std::string> plan_and_read(CheckCall& call, std::shared_ptr<PreviewState> state) {
+  if (!co_await compute_aside(call, [state] { state->plan_topics(); })) co_return "";
+  std::vector<io::Task<void>> reads;
+  for (const auto read : {read_topic_permissions, read_configs_to_preview, count_records_to_copy,
+                          count_bytes_to_copy, read_groups_to_preview, read_acls_to_preview}) {
+    reads.push_back(read(call, *state));
+  }
+  co_await admin::run_all(std::move(reads));
+  if (!co_await compute_aside(call, [state] { state->write_reply(); })) co_return "";
+  co_return std::move(state->reply);
+}
 
 std::string unreadable_source(const client::Error& error) {
   return failed_check(wire::ErrorCode::kInvalidRequest,
@@ -349,13 +357,7 @@ io::Task<std::string> preview_link(CheckCall call) {
         "The credentials have no bootstrap.servers, so whoever may delete and create links can "
         "send them to any server.");
   }
-  if (!co_await compute_aside(call, [state] { state->plan_topics(); })) co_return "";
-  std::vector<io::Task<void>> reads;
-  reads.reserve(kPreviewReads.size());
-  for (const auto read : kPreviewReads) reads.push_back(read(call, *state));
-  co_await admin::run_all(std::move(reads));
-  if (!co_await compute_aside(call, [state] { state->write_reply(); })) co_return "";
-  co_return std::move(state->reply);
+  co_return co_await plan_and_read(call, state);
 }
 
 }  // namespace broker
