@@ -24,16 +24,15 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 else()
   add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Wthread-safety -Werror -Werror=switch
                       -Wno-missing-field-initializers -fno-omit-frame-pointer)
-  add_link_options(-fuse-ld=lld)
 endif()
 # Every source gets these two, so that libraries and programs can share precompiled headers.
 add_compile_options(-fPIE -pthread)
 if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64")
   add_compile_options(-fsigned-char)  # Nodes of different architectures must compare and hash text alike.
 endif()
-add_link_options(-Wl,--as-needed)
+add_link_options(-fuse-ld=lld -Wl,--as-needed)
 add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT CMAKE_CXX_FLAGS MATCHES "fsanitize")
+if(NOT CMAKE_CXX_FLAGS MATCHES "fsanitize")
   add_link_options(-Wl,--gc-sections,--icf=safe)  # for the size of the image
 elseif(CMAKE_CXX_FLAGS MATCHES "fsanitize=thread")
   add_link_options(LINKER:--version-script=${CMAKE_CURRENT_LIST_DIR}/tsan_symbols.map)
