@@ -4,7 +4,7 @@
 
 #include "broker/api/leader_hints.h"
 #include "broker/api/records/fetch.h"
-#include "broker/link/core/lost_starts.h"
+#include "broker/api/records/lost_starts.h"
 #include "broker/node/stats.h"
 #include "broker/partition/replication_throttle.h"
 

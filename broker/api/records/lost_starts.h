@@ -9,7 +9,7 @@
 #include "common/meta/image.h"
 #include "common/meta/tier/loss.h"
 
-namespace broker {
+namespace broker::api {
 
 class LostStarts {
  public:
@@ -25,4 +25,4 @@ class LostStarts {
   std::vector<const meta::Loss*> losses_;  // Those that begin at the highest offsets come first.
 };
 
-}  // namespace broker
+}  // namespace broker::api

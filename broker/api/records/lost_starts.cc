@@ -1,10 +1,10 @@
-#include "broker/link/core/lost_starts.h"
+#include "broker/api/records/lost_starts.h"
 
 #include <algorithm>
 #include <functional>
 #include <utility>
 
-namespace broker {
+namespace broker::api {
 
 LostStarts::LostStarts(meta::ImagePtr image) : image_(std::move(image)) {
   for (const auto& [id, loss] : image_->losses()) {
@@ -24,4 +24,4 @@ base::Offset LostStarts::start_for_link(const base::Uuid& topic_id, std::int32_t
   return start;
 }
 
-}  // namespace broker
+}  // namespace broker::api

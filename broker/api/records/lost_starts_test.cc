@@ -1,10 +1,10 @@
-#include "broker/link/core/lost_starts.h"
+#include "broker/api/records/lost_starts.h"
 
 #include <gtest/gtest.h>
 
 #include "broker/link/core/test_link_image.h"
 
-namespace broker {
+namespace broker::api {
 namespace {
 
 class LinkLostStarts : public testing::Test, protected TestLinkImage {
@@ -46,4 +46,4 @@ TEST_F(LinkLostStarts, IgnoreAcknowledgedLossesAndThoseThatLeaveNoGap) {
 }
 
 }  // namespace
-}  // namespace broker
+}  // namespace broker::api
