@@ -6,6 +6,7 @@ pkg_check_modules(re2 REQUIRED IMPORTED_TARGET GLOBAL re2)
 target_link_libraries(broker_api PRIVATE PkgConfig::re2)
 moldau_test(broker_api_test
   SOURCES groups/copied_offsets_test.cc handler_test.cc in_flight_test.cc repeats_test.cc
+    records/lost_starts_test.cc
     security/authentication_test.cc security/authenticator_test.cc security/full_audit_log_test.cc
     table_test.cc
   DEPS broker_api sim_world sim_disk)
