@@ -17,6 +17,7 @@ from harness.wait import until
 
 EXAMPLES = ROOT / "examples"
 UV = "uv==0.14.1"
+SYSTEM_CAS = "/etc/ssl/certs/java/cacerts"  # A downloaded JDK lacks the CA of a local mirror of Maven Central.
 TIMEOUT = 900  # Seconds. The first run of a command compiles its dependencies.
 
 
@@ -71,6 +72,8 @@ class Example:
             environment |= uv_environment()
         elif words[0] == "mvn":
             environment["JAVA_HOME"] = str(Path(deps.runtime("javac")).resolve().parents[1])
+            if environment["JAVA_HOME"].startswith(os.path.realpath(deps.CACHE)) and os.path.exists(SYSTEM_CAS):
+                environment["MAVEN_OPTS"] += f" -Djavax.net.ssl.trustStore={SYSTEM_CAS}"
         if not (folder / "examples").exists():
             shutil.copytree(EXAMPLES, folder / "examples", ignore=shutil.ignore_patterns("target"))
         download_dependencies(words, folder, environment)
