@@ -1,7 +1,6 @@
 #include "common/admin/redrive.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "common/admin/share_groups.h"
@@ -20,10 +19,6 @@ constexpr std::chrono::milliseconds kRedriveFetchWait{500};
 constexpr std::chrono::years kRedriveProgressRetention{100};
 // A header takes this much memory besides its text.
 constexpr std::int64_t kRedriveHeaderBytes = 72;
-
-auto origin_of(const DeadLetter& letter) {
-  return std::tie(letter.topic, letter.partition, letter.offset, letter.topic_id);
-}
 
 // Removes the first letters that have the same `member`, and returns them.
 template <class Value>
@@ -138,14 +133,7 @@ io::Task<Try<void>> Redrive::read_letters() {
            size < kRedriveRoundBytesMax;
   });
   if (!read) co_return std::unexpected(read.error());
-  // A leader that fails while it writes a dead letter leaves it to its successor to write again.
-  // The one that says most stays.
-  std::ranges::sort(letters_, {}, [](const DeadLetter& letter) {
-    return std::tuple(origin_of(letter), !letter.is_aborted.has_value(), !letter.has_copy,
-                      !letter.fingerprint);
-  });
-  const auto repeated = std::ranges::unique(letters_, {}, origin_of);
-  letters_.erase(repeated.begin(), repeated.end());
+  letters_ = without_repeats(std::move(letters_));
   is_original_.assign(letters_.size(), false);
   co_return Try<void>();
 }

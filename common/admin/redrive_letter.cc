@@ -1,6 +1,7 @@
 #include "common/admin/redrive_letter.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "common/admin/limits.h"
 #include "common/admin/requests.h"
@@ -16,6 +17,20 @@ std::optional<std::string_view> header_value(const client::FetchedRecord& record
     if (key == name) return value;
   }
   return std::nullopt;
+}
+
+auto origin_of(const DeadLetter& letter) {
+  return std::tie(letter.topic, letter.partition, letter.offset, letter.topic_id,
+                  letter.fingerprint);
+}
+
+bool are_for_one_record(const DeadLetter& a, const DeadLetter& b) {
+  if (origin_of(a) != origin_of(b)) return false;
+  // An application may have produced an aborted record again, with the same timestamp.
+  if (a.is_aborted.has_value() && b.is_aborted.has_value() && a.is_aborted != b.is_aborted)
+    return false;
+  if (a.has_copy != b.has_copy) return a.fingerprint.has_value();
+  return a.key == b.key && a.value == b.value;
 }
 
 }  // namespace
@@ -56,6 +71,18 @@ std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
     }
   }
   return letter;
+}
+
+std::vector<DeadLetter> without_repeats(std::vector<DeadLetter> letters) {
+  std::ranges::sort(letters, {}, [](const DeadLetter& letter) {
+    return std::tuple(origin_of(letter), !letter.is_aborted.has_value(), !letter.has_copy);
+  });
+  std::vector<DeadLetter> kept;
+  for (DeadLetter& letter : letters) {
+    const auto is_same = [&](const DeadLetter& each) { return are_for_one_record(each, letter); };
+    if (std::ranges::none_of(kept, is_same)) kept.push_back(std::move(letter));
+  }
+  return kept;
 }
 
 bool is_original_of(const DeadLetter& letter, const client::FetchedRecord& record,

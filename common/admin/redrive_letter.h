@@ -35,6 +35,12 @@ struct DeadLetter {
 std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
                                             std::string_view group);
 
+// A leader that fails while it writes a dead letter leaves it to its successor to write again. Of
+// those, this keeps the one that says most. A restore or a truncation gives the same offset to
+// another record, so letters are all kept unless their contents show that they are for one record.
+// The result is ordered by topic, partition and offset.
+std::vector<DeadLetter> without_repeats(std::vector<DeadLetter> letters);
+
 // The offset may hold another record by now, if the topic was created again or its log truncated.
 bool is_original_of(const DeadLetter& letter, const client::FetchedRecord& record,
                     base::Uuid topic_id, std::span<const base::Uuid> former_ids);

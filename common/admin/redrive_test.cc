@@ -77,6 +77,32 @@ TEST(AdminDeadLetter, TakesAFormerTopicIdOnlyForOlderRecords) {
   EXPECT_FALSE(is_original_of(letter, {.timestamp = 6}, {2, 2}, former));
 }
 
+TEST(AdminDeadLetter, KeepsTheRepeatThatSaysMost) {
+  const DeadLetter bare{.offset = 7, .fingerprint = "1"};
+  const DeadLetter undecided{
+      .offset = 7, .fingerprint = "1", .has_copy = true, .value = "job", .is_undecided = true};
+  const DeadLetter aborted{
+      .offset = 7, .fingerprint = "1", .has_copy = true, .value = "job", .is_aborted = true};
+  const DeadLetter of_kafka{.offset = 3, .has_copy = true, .value = "job"};
+  const auto kept = without_repeats({bare, undecided, of_kafka, aborted, bare, of_kafka});
+  ASSERT_EQ(kept.size(), 2U);
+  EXPECT_EQ(kept[0].offset, 3);
+  EXPECT_EQ(kept[1].is_aborted, true);
+}
+
+// Goal: a record is not taken for the one that had its offset before a restore or a truncation.
+TEST(AdminDeadLetter, KeepsDifferentRecordsOfOneOffset) {
+  const std::pair<DeadLetter, DeadLetter> cases[] = {
+      {{.fingerprint = "1"}, {.fingerprint = "2"}},
+      {{.fingerprint = "1"}, {}},
+      {{.has_copy = true, .value = "old"}, {.has_copy = true, .value = "new"}},
+      {{.has_copy = true, .value = "old"}, {}},
+      {{.fingerprint = "1", .has_copy = true, .is_aborted = true},
+       {.fingerprint = "1", .has_copy = true, .is_aborted = false}}};
+  for (const auto& [old, current] : cases)
+    EXPECT_EQ(without_repeats({old, current, current}).size(), 2U);
+}
+
 class AdminRedrive : public TestPartitions {};
 
 TEST_F(AdminRedrive, ResumesWithinTheLog) {
