@@ -1,6 +1,8 @@
 #include "common/admin/redrive_letter.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <tuple>
 
 #include "common/admin/limits.h"
@@ -19,18 +21,22 @@ std::optional<std::string_view> header_value(const client::FetchedRecord& record
   return std::nullopt;
 }
 
-auto origin_of(const DeadLetter& letter) {
-  return std::tie(letter.topic, letter.partition, letter.offset, letter.topic_id,
-                  letter.fingerprint);
+// It has the original's topic, partition, offset, topic ID and fingerprint.
+using Origin = std::tuple<std::string, std::int32_t, std::int64_t, std::optional<base::Uuid>,
+                          std::optional<std::string>>;
+
+// Both letters have the same origin.
+bool is_repeated_by(const DeadLetter& earlier, const DeadLetter& later) {
+  // An application may have produced an aborted record again, with the same timestamp.
+  if (earlier.is_aborted == true && later.is_aborted != true) return false;
+  if (earlier.is_aborted == false && later.is_aborted == true) return false;
+  if (earlier.has_copy != later.has_copy) return earlier.fingerprint.has_value();
+  return earlier.key == later.key && earlier.value == later.value &&
+         earlier.headers == later.headers;
 }
 
-bool are_for_one_record(const DeadLetter& a, const DeadLetter& b) {
-  if (origin_of(a) != origin_of(b)) return false;
-  // An application may have produced an aborted record again, with the same timestamp.
-  if (a.is_aborted.has_value() && b.is_aborted.has_value() && a.is_aborted != b.is_aborted)
-    return false;
-  if (a.has_copy != b.has_copy) return a.fingerprint.has_value();
-  return a.key == b.key && a.value == b.value;
+auto knowledge_of(const DeadLetter& letter) {
+  return std::pair(letter.is_aborted.has_value(), letter.has_copy);
 }
 
 }  // namespace
@@ -74,14 +80,20 @@ std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
 }
 
 std::vector<DeadLetter> without_repeats(std::vector<DeadLetter> letters) {
-  std::ranges::sort(letters, {}, [](const DeadLetter& letter) {
-    return std::tuple(origin_of(letter), !letter.is_aborted.has_value(), !letter.has_copy);
-  });
-  std::vector<DeadLetter> kept;
+  std::map<Origin, std::vector<DeadLetter>> by_origin;
   for (DeadLetter& letter : letters) {
-    const auto is_same = [&](const DeadLetter& each) { return are_for_one_record(each, letter); };
-    if (std::ranges::none_of(kept, is_same)) kept.push_back(std::move(letter));
+    auto& others = by_origin[{letter.topic, letter.partition, letter.offset, letter.topic_id,
+                              letter.fingerprint}];
+    const auto earlier = std::ranges::find_if(
+        others, [&](const DeadLetter& each) { return is_repeated_by(each, letter); });
+    if (earlier == others.end()) {
+      others.push_back(std::move(letter));
+    } else if (knowledge_of(letter) > knowledge_of(*earlier)) {
+      *earlier = std::move(letter);
+    }
   }
+  std::vector<DeadLetter> kept;
+  for (auto& [origin, each] : by_origin) std::ranges::move(each, std::back_inserter(kept));
   return kept;
 }
 

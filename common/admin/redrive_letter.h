@@ -37,8 +37,9 @@ std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
 
 // A leader that fails while it writes a dead letter leaves it to its successor to write again. Of
 // those, this keeps the one that says most. A restore or a truncation gives the same offset to
-// another record, so letters are all kept unless their contents show that they are for one record.
-// The result is ordered by topic, partition and offset.
+// another record, so letters count as repeats only if they differ in nothing that both of them say.
+// `letters` are in the order of the dead-letter topic, and the result is ordered by topic,
+// partition and offset.
 std::vector<DeadLetter> without_repeats(std::vector<DeadLetter> letters);
 
 // The offset may hold another record by now, if the topic was created again or its log truncated.

@@ -84,7 +84,7 @@ TEST(AdminDeadLetter, KeepsTheRepeatThatSaysMost) {
   const DeadLetter aborted{
       .offset = 7, .fingerprint = "1", .has_copy = true, .value = "job", .is_aborted = true};
   const DeadLetter of_kafka{.offset = 3, .has_copy = true, .value = "job"};
-  const auto kept = without_repeats({bare, undecided, of_kafka, aborted, bare, of_kafka});
+  const auto kept = without_repeats({bare, undecided, of_kafka, bare, aborted, aborted, of_kafka});
   ASSERT_EQ(kept.size(), 2U);
   EXPECT_EQ(kept[0].offset, 3);
   EXPECT_EQ(kept[1].is_aborted, true);
@@ -92,13 +92,19 @@ TEST(AdminDeadLetter, KeepsTheRepeatThatSaysMost) {
 
 // Goal: a record is not taken for the one that had its offset before a restore or a truncation.
 TEST(AdminDeadLetter, KeepsDifferentRecordsOfOneOffset) {
+  const DeadLetter aborted{.fingerprint = "1", .has_copy = true, .is_aborted = true};
+  const DeadLetter committed{.fingerprint = "1", .has_copy = true, .is_aborted = false};
   const std::pair<DeadLetter, DeadLetter> cases[] = {
       {{.fingerprint = "1"}, {.fingerprint = "2"}},
       {{.fingerprint = "1"}, {}},
       {{.has_copy = true, .value = "old"}, {.has_copy = true, .value = "new"}},
       {{.has_copy = true, .value = "old"}, {}},
-      {{.fingerprint = "1", .has_copy = true, .is_aborted = true},
-       {.fingerprint = "1", .has_copy = true, .is_aborted = false}}};
+      {{.has_copy = true, .headers = {{"job", "1"}}},
+       {.has_copy = true, .headers = {{"job", "2"}}}},
+      {committed, aborted},
+      {aborted, committed},
+      {aborted, {.fingerprint = "1", .has_copy = true, .is_undecided = true}},
+      {aborted, {.fingerprint = "1"}}};
   for (const auto& [old, current] : cases)
     EXPECT_EQ(without_repeats({old, current, current}).size(), 2U);
 }
