@@ -21,12 +21,9 @@ std::optional<std::string_view> header_value(const client::FetchedRecord& record
   return std::nullopt;
 }
 
-// It has the original's topic, partition, offset, topic ID and fingerprint.
-using Origin = std::tuple<std::string, std::int32_t, std::int64_t, std::optional<base::Uuid>,
-                          std::optional<std::string>>;
-
-// Both letters have the same origin.
+// Both letters name the same offset.
 bool is_repeated_by(const DeadLetter& earlier, const DeadLetter& later) {
+  if (earlier.topic_id != later.topic_id || earlier.fingerprint != later.fingerprint) return false;
   // An application may have produced an aborted record again, with the same timestamp.
   if (earlier.is_aborted == true && later.is_aborted != true) return false;
   if (earlier.is_aborted == false && later.is_aborted == true) return false;
@@ -80,10 +77,9 @@ std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
 }
 
 std::vector<DeadLetter> without_repeats(std::vector<DeadLetter> letters) {
-  std::map<Origin, std::vector<DeadLetter>> by_origin;
+  std::map<std::tuple<std::string, std::int32_t, std::int64_t>, std::vector<DeadLetter>> by_origin;
   for (DeadLetter& letter : letters) {
-    auto& others = by_origin[{letter.topic, letter.partition, letter.offset, letter.topic_id,
-                              letter.fingerprint}];
+    auto& others = by_origin[{letter.topic, letter.partition, letter.offset}];
     const auto earlier = std::ranges::find_if(
         others, [&](const DeadLetter& each) { return is_repeated_by(each, letter); });
     if (earlier == others.end()) {

@@ -39,7 +39,7 @@ std::optional<DeadLetter> parse_dead_letter(const client::FetchedRecord& record,
 // those, this keeps the one that says most. A restore or a truncation gives the same offset to
 // another record, so letters count as repeats only if they differ in nothing that both of them say.
 // `letters` are in the order of the dead-letter topic, and the result is ordered by topic,
-// partition and offset.
+// partition, offset and then that order.
 std::vector<DeadLetter> without_repeats(std::vector<DeadLetter> letters);
 
 // The offset may hold another record by now, if the topic was created again or its log truncated.

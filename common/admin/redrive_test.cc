@@ -109,6 +109,13 @@ TEST(AdminDeadLetter, KeepsDifferentRecordsOfOneOffset) {
     EXPECT_EQ(without_repeats({old, current, current}).size(), 2U);
 }
 
+// Goal: the newer record is sent last, so that it wins in a compacted topic.
+TEST(AdminDeadLetter, KeepsTheOrderOfTheLettersOfOneOffset) {
+  const auto kept = without_repeats({{.fingerprint = "9"}, {.fingerprint = "1"}});
+  EXPECT_EQ(kept.at(0).fingerprint, "9");
+  EXPECT_EQ(kept.at(1).fingerprint, "1");
+}
+
 class AdminRedrive : public TestPartitions {};
 
 TEST_F(AdminRedrive, ResumesWithinTheLog) {
