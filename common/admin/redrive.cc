@@ -276,9 +276,12 @@ io::Task<Try<void>> Redrive::find_committed(client::TopicInfo topic, Letters let
 void Redrive::add(client::BufferedProducer& producer, const DeadLetter& letter,
                   const client::FetchedRecord* original, const Committed& committed) {
   if (is_checking_) return;
+  const bool is_original_aborted = original != nullptr && original->is_transactional &&
+                                   !committed.offsets.contains(letter.offset);
+  // After a truncation, an aborted attempt to produce a committed record again may have its offset.
+  if (is_original_aborted && letter.has_copy && letter.is_aborted == false) original = nullptr;
   const bool is_aborted =
-      letter.is_aborted.value_or(false) || (original != nullptr && original->is_transactional &&
-                                            !committed.offsets.contains(letter.offset));
+      letter.is_aborted.value_or(false) || (original != nullptr && is_original_aborted);
   if (is_aborted && !MUTANT("redrive-sends-aborted"))
     return skip(letter, origin_text(letter) + " belongs to an aborted transaction");
   if (original == nullptr && !letter.has_copy)
