@@ -27,7 +27,9 @@ std::vector<meta::Loss> losses_for_kept_gaps(const std::vector<meta::Loss>& loss
                      .message = std::string(kOpening) + link + " (after leader epoch " +
                                 std::to_string(promoted_epoch.value()) +
                                 ") does not copy them back. Its source may still have them. Read "
-                                "them there before you acknowledge this or delete its topic."});
+                                "them there before you acknowledge this or delete its topic. Read "
+                                "the transactions that ended among them from their start, because "
+                                "they may count as aborted here."});
   }
   return again;
 }

@@ -26,6 +26,7 @@ TEST(KeptGaps, AreReportedOnce) {
   EXPECT_EQ(loss.end, base::Offset(48));
   EXPECT_FALSE(loss.is_acknowledged);
   EXPECT_THAT(loss.message, testing::HasSubstr("reverse link back"));
+  EXPECT_THAT(loss.message, testing::HasSubstr("transactions that ended among them"));
   loss.is_acknowledged = true;
   EXPECT_TRUE(again(loss).empty());
   EXPECT_EQ(again(given_up(LossKind::kDropped)).at(0).kind, LossKind::kDropped);
