@@ -273,14 +273,21 @@ TEST_F(Levels, EnableShareAndStreamsGroups) {
   }
 }
 
-// Goal: finalizing does not end the wait of consumers for their first offsets in a new mirror.
+// Goal: finalizing does not end the wait of consumers for their first offsets in a new mirror,
+// and begins none for a link without mirrors.
 TEST_F(FirstLevel, HasLinksConfirmTheirFirstOffsets) {
   ASSERT_EQ(finalize(base::kLossLevel - 1), "");
-  std::vector<proto::Record> records(1);
+  const base::Uuid id{4, 4};
+  std::vector<proto::Record> records(4);
   *records[0].mutable_link() = meta::record_of(meta::Link{.name = "old", .groups = {"*"}});
+  *records[1].mutable_link() = meta::record_of(meta::Link{.name = "promoted", .groups = {"*"}});
+  records[2].mutable_topic()->set_name("mirror");
+  meta::to_proto(id, records[2].mutable_topic()->mutable_topic_id());
+  *records[3].mutable_mirror() = meta::record_of(id, meta::Mirror{.link = "old"});
   apply(records);
   ASSERT_EQ(finalize(base::kLossLevel), "");
   EXPECT_NE(image->link("old")->first_offsets_since, 0);
+  EXPECT_EQ(image->link("promoted")->first_offsets_since, 0);
 }
 
 // Goal: transaction decisions are synced in a new topic, and in an older one once it is upgraded.

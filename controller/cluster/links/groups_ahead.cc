@@ -1,7 +1,9 @@
 #include "controller/cluster/links/groups_ahead.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
+#include <string_view>
 
 #include "common/base/level.h"
 #include "common/meta/link_pattern.h"
@@ -67,8 +69,13 @@ meta::Link link_after_mirror_changes(meta::Link link, const std::vector<proto::R
 void begin_tracking_first_offsets(std::int16_t level, const meta::Image& image,
                                   std::vector<proto::Record>& out) {
   if (image.level() >= base::kLossLevel || level < base::kLossLevel) return;
+  std::set<std::string_view> mirroring;
+  for (const auto& [name, topic] : image.topics()) {
+    if (topic->is_mirror()) mirroring.insert(topic->mirror->link);
+  }
   for (const auto& [name, link] : *image.links()) {
-    if (link.groups.empty()) continue;
+    // The source of a promoted link may be gone, and new groups would then wait for it in vain.
+    if (link.groups.empty() || !mirroring.contains(name)) continue;
     proto::LinkRecord& record = *out.emplace_back().mutable_link() = meta::record_of(link);
     record.set_first_offsets_since(image.offset().value());
   }
