@@ -12,6 +12,7 @@
 #include "cli/command/links/link_change_text.h"
 #include "cli/command/links/link_command.h"
 #include "cli/command/links/link_settings.h"
+#include "cli/command/links/link_waits.h"
 #include "common/admin/link_json.h"
 #include "common/cli/table.h"
 
@@ -187,6 +188,13 @@ void delete_link(const LinkNameOptions& options, Context& context) {
         "warning: these groups still have members at the source, and their offsets will no longer "
         "be copied: " +
         quoted_names(groups));
+  }
+  if (lacks_promoted_offsets(link)) {
+    context.remark(
+        fmt::format("warning: the offsets of groups that an update has added may not be copied "
+                    "yet, so those groups could skip records. "
+                    "`moldau link status {} --wait` waits for them",
+                    options.name));
   }
   context.confirm(options.yes,
                   fmt::format("Delete link {}? Its topics, groups and ACLs stay.", options.name),

@@ -52,6 +52,13 @@ bool is_listed_since(const admin::LinkDescription& link, std::int64_t waited_ms)
   return age_ms && *age_ms <= waited_ms;
 }
 
+bool lacks_promoted_offsets(const admin::LinkDescription& link) {
+  return link.link().first_offsets_since() != 0 && !link.link().groups().empty() &&
+         std::ranges::any_of(link.topics(), [](const admin::MirrorTopic& topic) {
+           return meta::MirrorState(topic.mirror().state()) == meta::MirrorState::kPromoted;
+         });
+}
+
 std::vector<std::string> skipped_topics(const admin::LinkDescription& link,
                                         const std::vector<std::string>& patterns) {
   std::vector<std::string> names;
@@ -81,7 +88,8 @@ std::string exclusion_option(const proto::LinkRecord& link) {
 WaitStep CatchUpWait::next(const admin::LinkDescription& link, std::int64_t waited_ms) {
   const admin::LinkSummary summary = admin::summarize(link);
   const bool is_cut_off = !summary.errors.empty() || link.link().paused();
-  if (summary.state == admin::LinkState::kPromoted && is_cut_off) return {Verdict::kDone};
+  if (summary.state == admin::LinkState::kPromoted && is_cut_off && !lacks_promoted_offsets(link))
+    return {Verdict::kDone};
   if (link.link().paused()) return {Verdict::kGiveUp, "the link is paused"};
   if (const auto problem = first_lasting_problem(link)) {
     if (!problem_since_ms_) problem_since_ms_ = waited_ms;

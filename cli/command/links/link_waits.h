@@ -34,6 +34,9 @@ struct WaitStep {
 // Returns whether the source's topics were listed within the last `waited_ms`.
 bool is_listed_since(const admin::LinkDescription& link, std::int64_t waited_ms);
 
+// Returns whether followed groups may still lack their offsets in a topic that was promoted.
+bool lacks_promoted_offsets(const admin::LinkDescription& link);
+
 // Returns the topics that the link selects but does not copy. With `patterns`, it returns those
 // that match, and the entry that stands for the rest of a list that was too long.
 std::vector<std::string> skipped_topics(const admin::LinkDescription& link,

@@ -58,6 +58,15 @@ TEST(CatchUpWait, OffsetsThatAreHeldBackMustBeFromAfterItsStart) {
   EXPECT_EQ(wait.next(link, 70'000).verdict, WaitVerdict::kGiveUp);
 }
 
+TEST(CatchUpWait, APausedPromotedLinkIsNotDoneWhileAddedGroupsLackTheirOffsets) {
+  admin::LinkDescription link = admin::test_link();
+  admin::add_test_mirror(link, "t", {{}}, meta::MirrorState::kPromoted);
+  link.mutable_link()->set_paused(true);
+  EXPECT_EQ(CatchUpWait().next(link, 1000).verdict, WaitVerdict::kDone);
+  link.mutable_link()->set_first_offsets_since(7);
+  EXPECT_EQ(CatchUpWait().next(link, 1000).verdict, WaitVerdict::kGiveUp);
+}
+
 TEST(CatchUpWait, TopicsAndGroupsMustHaveBeenReadAgain) {
   CatchUpWait wait;
   admin::LinkDescription link = link_with({});
