@@ -179,7 +179,16 @@ std::int64_t visible_repeat_end(const AskedOffsets& asked, const group::FetchedO
   if (asked.wants_followed) return offset.repeat.end;
   if (!asked.wants_repeats) return 0;
   if (is_marked_as_earlier(offset)) return group::Repeat::kUnknownEnd;
-  return offset.offset < offset.repeat.end ? offset.repeat.end : 0;
+  // A consumer passes given-up records here, and must not be reset at them in another cluster.
+  const meta::Topic* topic = asked.image->topic(offset.at.topic);
+  std::int64_t end = offset.repeat.end;
+  if (topic != nullptr && offset.offset >= 0) {
+    end = std::max(end,
+                   meta::given_up_end(meta::losses_of(*asked.image, topic->id, offset.at.partition),
+                                      base::Offset(offset.offset), /*counts_not_restored=*/true)
+                       .value());
+  }
+  return offset.offset < end ? end : 0;
 }
 
 std::set<client::TopicPartition> partitions_to_look_up(const meta::Image& image,

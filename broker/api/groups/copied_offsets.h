@@ -54,7 +54,8 @@ struct OffsetFetchEffects {
 
 // Consumers do not see the link's marks. Another cluster's link does, and passes them on.
 std::string visible_metadata(const AskedOffsets& asked, const group::FetchedOffset& offset);
-// Returns how far the group has already read, if that is beyond the offset, and otherwise 0.
+// Returns how far the group has already read, or would pass lost records, if that is beyond the
+// offset, and otherwise 0.
 std::int64_t visible_repeat_end(const AskedOffsets& asked, const group::FetchedOffset& offset);
 // Returns the partitions whose bounds apply_bounds() needs.
 std::set<client::TopicPartition> partitions_to_look_up(const meta::Image& image,
