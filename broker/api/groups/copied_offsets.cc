@@ -230,9 +230,12 @@ OffsetFetchEffects apply_bounds(const meta::Image& image, const AskedOffsets& as
         each.is_followed &&
         (limit_followed(asked, image, known, each, effects.losses) ||
          (each.offset >= known.log_start && may_be_outdated(image, *topic, asked, fetched)));
+    // Only an unknown end makes the link check whether the group had lost its place at the source.
+    const FollowedBounds limits =
+        awaits_first_offsets(image, *topic, asked.request.group_id) ? FollowedBounds() : known;
     const std::int64_t end =
-        std::max(limited_repeat_end(each.repeat.end, known),
-                 is_set_back ? limited_repeat_end(group::Repeat::kUnknownEnd, known) : 0);
+        std::max(limited_repeat_end(each.repeat.end, limits),
+                 is_set_back ? limited_repeat_end(group::Repeat::kUnknownEnd, limits) : 0);
     if (may_start_consumer(asked))
       extend_repeat(asked, *topic, end, each, effects.repeats);
     else

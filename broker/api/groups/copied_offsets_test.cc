@@ -125,6 +125,33 @@ TEST_F(CopiedOffsets, AClientGetsNoOffsetWhoseRepeatIsNotStored) {
   EXPECT_EQ(fetched.error, ErrorCode::kCoordinatorLoadInProgress);
 }
 
+TEST_F(CopiedOffsets, ALinkLearnsHowFarAGroupWouldPassLostRecords) {
+  proto::Record record;
+  *record.mutable_loss() = meta::record_of(meta::Loss{.id = 1,
+                                                      .kind = meta::LossKind::kSkipped,
+                                                      .topic_id = test_topic_id("t"),
+                                                      .partition = 0,
+                                                      .start = base::Offset(30),
+                                                      .end = base::Offset(35),
+                                                      .is_acknowledged = true});
+  apply(record);
+  asked.image = image;
+  asked.wants_repeats = true;
+  EXPECT_EQ(visible_repeat_end(asked, offset()), 35);
+  offset().offset = 29;
+  EXPECT_EQ(visible_repeat_end(asked, offset()), 0);
+}
+
+TEST_F(CopiedOffsets, InAPromotedTopicTheLinkEndsTheRepeatOfAnAddedGroup) {
+  set_mirror("t", mirror("t", meta::MirrorState::kPromoted));
+  offset().metadata = kProvisionalOffsetMetadata;
+  link.first_offsets_since = 1;
+  store_link();
+  EXPECT_EQ(fetch({{0, 90}}).repeats.partitions.at(0).repeat_end, group::Repeat::kUnknownEnd);
+  store_link(true);
+  EXPECT_EQ(fetch({{0, 90}}).repeats.partitions.at(0).repeat_end, 90);
+}
+
 TEST_F(CopiedOffsets, OnlyLinksSeeTheMarkOfAnOverdueOffset) {
   apply_first_offset(asked, {.mirrored = {{"t", 0}}}, FirstOffset::kOverdue, fetched);
   EXPECT_EQ(offset().offset, 0);

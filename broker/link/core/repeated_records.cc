@@ -39,6 +39,13 @@ bool may_lack_commits(const meta::Image& image, const meta::Topic& topic,
   return link != nullptr && meta::follows_group(*link, group);
 }
 
+bool awaits_first_offsets(const meta::Image& image, const meta::Topic& topic,
+                          const std::string& group) {
+  if (!topic.mirror || topic.mirror->state == meta::MirrorState::kFailedOver) return false;
+  const meta::Link* link = image.link(topic.mirror->link);
+  return link != nullptr && link->first_offsets_since != 0 && meta::follows_group(*link, group);
+}
+
 std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partition) {
   const auto index = static_cast<std::size_t>(partition);
   if (!topic.mirror || topic.mirror->taken_over_ms()) return 0;

@@ -24,6 +24,9 @@ using GroupRepeat = wire::ListGroupsResponse::MoldauRepeat;
 bool may_have_repeats(const meta::Image& image, const meta::Topic& topic);
 // Returns whether the link may not have seen the group's last commits at the source.
 bool may_lack_commits(const meta::Image& image, const meta::Topic& topic, const std::string& group);
+// Returns whether the link may not have read any offset of the group at the source yet.
+bool awaits_first_offsets(const meta::Image& image, const meta::Topic& topic,
+                          const std::string& group);
 // Returns where the copy of the partition began, or 0 if it was added after the promotion.
 std::int64_t first_copied_offset(const meta::Topic& topic, std::int32_t partition);
 // A group cannot have read the records after the promotion at the source. Once the copied records
