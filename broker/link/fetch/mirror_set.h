@@ -149,6 +149,7 @@ class MirrorSet {
 
   // These are in mirror_set_source.cc.
   io::Task<void> read_metadata();
+  io::Task<void> complete_metadata(wire::MetadataResponse* response);
   std::vector<std::int32_t> unconfirmed_replicas(const Item& item) const;
   io::Task<void> confirm_leaders(std::int32_t replica);
   void take_metadata(const wire::MetadataResponse& response, base::Instant asked_at);
@@ -243,6 +244,7 @@ class MirrorSet {
   std::string error_;  // It says why the source's metadata cannot be used.
   bool is_reading_metadata_ = false;
   base::Instant metadata_read_at_{};
+  std::size_t completion_count_ = 0;  // It selects the broker that is asked for missing topics.
   base::Instant ends_due_at_{};
   std::set<std::int32_t> asked_leaders_;  // A request for end offsets is under way to these.
   // A promotion asks the source's replicas who leads. Each has answered a request of this time.

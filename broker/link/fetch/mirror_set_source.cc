@@ -36,8 +36,9 @@ io::Task<void> MirrorSet::read_metadata() {
   const base::Instant asked_at = home().now();
   std::set<std::string> names;
   for (const auto& [key, item] : items_) names.insert(item.topic->name);
-  const auto response = co_await parts_.clients->source().metadata(
+  auto response = co_await parts_.clients->source().metadata(
       std::vector<std::string>(names.begin(), names.end()));
+  if (response) co_await complete_metadata(&*response);
   is_reading_metadata_ = false;
   metadata_read_at_ = home().now();
   std::optional<std::string> error;
@@ -57,6 +58,34 @@ io::Task<void> MirrorSet::read_metadata() {
     set_problem(at->second, is_refused ? ProblemOf::DENIED : ProblemOf::UNAVAILABLE, *error);
   }
   step_soon();
+}
+
+// A broker that is cut off from its controllers does not learn of new topics and partitions, which
+// would look deleted. The other brokers are therefore asked for those in turn.
+io::Task<void> MirrorSet::complete_metadata(wire::MetadataResponse* response) {
+  std::map<std::string, std::size_t> counts;
+  for (const auto& [key, item] : items_) counts[item.topic->name] = item.topic->partitions.size();
+  std::map<std::string, wire::MetadataResponse::MetadataResponseTopic*> lacking;
+  wire::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.emplace();
+  for (auto& each : response->topics) {
+    const std::string name = each.name.value_or("");
+    if (is_denied(each.error_code) || each.partitions.size() >= counts[name]) continue;
+    lacking[name] = &each;
+    request.topics->push_back({.name = name});
+  }
+  if (lacking.empty() || response->brokers.empty()) co_return;
+  const std::int32_t other =
+      response->brokers[++completion_count_ % response->brokers.size()].node_id;
+  const auto second = co_await parts_.clients->source().try_call<wire::MetadataResponse>(
+      client::Target::broker_id(other), std::move(request), home().now() + kMirrorPauseMax);
+  if (!second || second->body.cluster_id != response->cluster_id) co_return;
+  for (const auto& each : second->body.topics) {
+    const auto first = lacking.find(each.name.value_or(""));
+    if (first != lacking.end() && each.partitions.size() > first->second->partitions.size())
+      *first->second = each;
+  }
 }
 
 // A leader that is cut off from its controllers does not learn that it was replaced, and reports an
