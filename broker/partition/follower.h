@@ -7,7 +7,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "broker/log/segments/gap.h"
 #include "broker/partition/waiters.h"
 #include "broker/replica/truncation.h"
 #include "common/base/bytes.h"
@@ -51,6 +53,7 @@ struct LeaderAnswer {
   std::optional<base::Offset> copied;      // the bucket has the leader's records below it
   bool moved_to_tier = false;              // The leader has the fetch offset only in the bucket.
   std::optional<CopyTerms> recopy;         // The follower must copy the log again on these terms.
+  std::vector<Gap> lost;                   // A link's source has these unacknowledged losses.
 };
 struct Followed {
   enum class Kind : std::uint8_t {

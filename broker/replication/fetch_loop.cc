@@ -268,6 +268,8 @@ void FetchLoop::take(Items::iterator at, const Data& data) {
                               std::to_string(static_cast<int>(data.error_code)));
   }
   answer.records = data.records.bytes;
+  for (const auto& each : data.moldau_losses)
+    answer.lost.push_back({base::Offset(each.start_offset), base::Offset(each.end_offset)});
   if (data.diverging_epoch.epoch >= 0) {
     answer.diverging = EpochEnd{.leader_epoch = base::LeaderEpoch(data.diverging_epoch.epoch),
                                 .end = base::Offset(data.diverging_epoch.end_offset)};

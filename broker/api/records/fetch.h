@@ -70,6 +70,7 @@ class FetchOperation final : public PartitionListener,
     std::unique_ptr<base::Bytes> rewritten;
     // It is set if there are records for a follower that replicates through the bucket.
     std::optional<transport::Delivery> delivery;
+    std::vector<Gap> lost;  // A link is told of these.
 
     bool has_records() const { return answer.slice || (delivery && !delivery->ranges.empty()); }
     bool awaits_upload() const { return delivery && delivery->awaits_upload(); }
@@ -110,7 +111,7 @@ class FetchOperation final : public PartitionListener,
   bool warm_up();
   bool is_throttled();
   void answer();
-  void hide_lost_starts();
+  void describe_losses();
   bool is_in_response(const Item& item) const;
   bool is_behind(const Item& item) const;
   static base::Offset watermark_to_pass(const Item& item);

@@ -65,16 +65,21 @@ bool FetchOperation::is_throttled() {
 
 // A mirror that has not copied up to the real start is told that one, because it must notice what
 // it skips. It asks the followers to confirm that, so they always tell the real start.
-void FetchOperation::hide_lost_starts() {
+void FetchOperation::describe_losses() {
   const LostStarts starts(node_.image());
   if (starts.is_empty()) return;
   for (Item& item : items_) {
     if (item.answer.error != ErrorCode::kNone || !item.partition ||
-        item.target->fetch_offset < item.answer.log_start.value() ||
         !item.partition->bounds().is_leader)
       continue;
-    item.answer.log_start = starts.start_for_link(item.partition->topic_id(),
-                                                  item.partition->index(), item.answer.log_start);
+    const Partition& partition = *item.partition;
+    const base::Offset from(item.target->fetch_offset);
+    const bool is_behind_start = from < item.answer.log_start;
+    item.lost = starts.after(partition.topic_id(), partition.index(),
+                             is_behind_start ? base::Offset(0) : from);
+    if (is_behind_start) continue;
+    item.answer.log_start =
+        starts.start_for_link(partition.topic_id(), partition.index(), item.answer.log_start);
   }
 }
 
@@ -93,7 +98,7 @@ void FetchOperation::answer() {
     if (!plan_.incremental) reactor_.fetch_sessions->drop(std::exchange(response.session_id, 0));
     return reply_(response);
   }
-  if (is_link_) hide_lost_starts();
+  if (is_link_) describe_losses();
   const FetchKey* last = nullptr;
   for (auto& item : items_) {
     if (!is_in_response(item)) continue;
@@ -152,6 +157,9 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
                                            .first_offset = aborted.first_offset.value()});
     }
   }
+  for (const Gap& each : item.lost)
+    out.moldau_losses.push_back(
+        {.start_offset = each.from.value(), .end_offset = each.until.value()});
   if (item.delivery) tell_ranges(item, out);
   if (item.rewritten) {
     out.records = wire::Records::of(*item.rewritten);

@@ -24,4 +24,14 @@ base::Offset LostStarts::start_for_link(const base::Uuid& topic_id, std::int32_t
   return start;
 }
 
+std::vector<Gap> LostStarts::after(const base::Uuid& topic_id, std::int32_t partition,
+                                   base::Offset from) const {
+  std::vector<Gap> found;
+  for (const meta::Loss* loss : losses_) {
+    if (loss->topic_id == topic_id && loss->partition == partition && from < loss->end)
+      found.push_back({loss->start, loss->end});
+  }
+  return found;
+}
+
 }  // namespace broker::api

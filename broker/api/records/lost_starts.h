@@ -1,11 +1,13 @@
 // A leader that loses its oldest records raises its log start offset. A mirror deletes what lies
 // below that offset, although it may have the last copy of those records. A link is therefore told
-// the earlier offset until somebody acknowledges the loss. It is pure.
+// the earlier offset until somebody acknowledges the loss. Until then, it is also told of the
+// losses that it has yet to pass. It is pure.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
+#include "broker/log/segments/gap.h"
 #include "common/meta/image.h"
 #include "common/meta/tier/loss.h"
 
@@ -19,6 +21,9 @@ class LostStarts {
   // Returns where the partition's log would start without its unacknowledged losses.
   base::Offset start_for_link(const base::Uuid& topic_id, std::int32_t partition,
                               base::Offset start) const;
+  // Returns the partition's unacknowledged losses that end after `from`.
+  std::vector<Gap> after(const base::Uuid& topic_id, std::int32_t partition,
+                         base::Offset from) const;
 
  private:
   meta::ImagePtr image_;

@@ -43,6 +43,16 @@ TEST_F(LinkLostStarts, IgnoreAcknowledgedLossesAndThoseThatLeaveNoGap) {
   lose(meta::LossKind::kSkipped, 5, 10, true);
   lose(meta::LossKind::kAborted, 6, 10);
   EXPECT_EQ(told_for(10), 10);
+  EXPECT_TRUE(LostStarts(image).after(test_topic_id("t"), 0, base::Offset(0)).empty());
+}
+
+TEST_F(LinkLostStarts, AreToldUntilTheMirrorHasPassedThem) {
+  lose(meta::LossKind::kSkipped, 5, 10);
+  const LostStarts starts(image);
+  EXPECT_EQ(starts.after(test_topic_id("t"), 0, base::Offset(9)),
+            (std::vector{Gap{base::Offset(5), base::Offset(10)}}));
+  EXPECT_TRUE(starts.after(test_topic_id("t"), 0, base::Offset(10)).empty());
+  EXPECT_TRUE(starts.after(test_topic_id("t"), 1, base::Offset(0)).empty());
 }
 
 }  // namespace

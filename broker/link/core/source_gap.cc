@@ -41,4 +41,16 @@ base::Bytes SourceGap::with_markers(base::BytesView records) const {
   return all;
 }
 
+std::optional<OffsetRange> passed_loss(OffsetRange lost, base::Offset from,
+                                       base::BytesView records) {
+  lost.start = std::max(lost.start, from);
+  record::BatchReader reader(records);
+  while (const auto batch = reader.next()) {
+    if (batch->base_offset() < lost.end && batch->count() > 0 && !batch->is_control())
+      lost.start = std::max(lost.start, batch->next_offset());
+    from = batch->next_offset();
+  }
+  return lost.start < std::min(from, lost.end) ? std::optional(lost) : std::nullopt;
+}
+
 }  // namespace broker

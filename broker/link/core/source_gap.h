@@ -5,8 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
+#include "broker/link/core/mirror_progress.h"
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
 
@@ -30,5 +32,11 @@ struct SourceGap {
   // Returns the batches, which begin at `end`, behind the markers that they lack.
   base::Bytes with_markers(base::BytesView records) const;
 };
+
+// Returns the offsets of a loss at the source that the mirror passes with `records`, which it has
+// fetched at `from`. A loss may be stored before its records are gone, or outlast a truncation that
+// has given its offsets to others, so it counts only where no records come.
+std::optional<OffsetRange> passed_loss(OffsetRange lost, base::Offset from,
+                                       base::BytesView records);
 
 }  // namespace broker

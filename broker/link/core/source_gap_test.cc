@@ -46,5 +46,22 @@ TEST(SourceGap, GivesItsOffsetsToTransactionsThatHaveCertainlyEnded) {
             "8 aborts 3; 9 commits 2; 10 aborts 2; ");
 }
 
+TEST(SourceGap, ALossCountsOnceTheMirrorReachesIt) {
+  const auto passed_with_marker_at = [](std::int64_t offset, std::int64_t from) {
+    const base::Bytes marker =
+        record::build_end_txn_marker({.commit = false}, base::ProducerId(2), base::ProducerEpoch(0),
+                                     1000, base::Offset(offset), base::LeaderEpoch(4));
+    const auto passed =
+        passed_loss({base::Offset(12), base::Offset(16)}, base::Offset(from), marker);
+    return passed ? std::to_string(passed->start.value()) + " to " +
+                        std::to_string(passed->end.value() - 1)
+                  : "";
+  };
+  EXPECT_EQ(passed_with_marker_at(11, 11), "");
+  EXPECT_EQ(passed_with_marker_at(12, 12), "12 to 15");
+  EXPECT_EQ(passed_with_marker_at(16, 14), "14 to 15");
+  EXPECT_EQ(passed_with_marker_at(16, 16), "");
+}
+
 }  // namespace
 }  // namespace broker

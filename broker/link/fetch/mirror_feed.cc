@@ -29,6 +29,20 @@ std::optional<FeedStop> stop_after(const Followed& followed) {
   return std::nullopt;
 }
 
+bool has_any_of(const std::vector<Gap>& lost, const Partition::Bounds& bounds) {
+  return std::ranges::any_of(lost, [&](const Gap& each) {
+    return std::max(each.from, bounds.start) < std::min(each.until, bounds.end);
+  });
+}
+
+// The source fills a gap with an empty batch, which cannot be appended from its middle.
+bool ends_within_loss(const LeaderAnswer& answer) {
+  const auto first = record::BatchView::parse(answer.records);
+  return first && first->count() == 0 && first->base_offset() < answer.fetch_offset &&
+         std::ranges::any_of(
+             answer.lost, [&](const Gap& each) { return each.from < answer.fetch_offset; });
+}
+
 }  // namespace
 
 Followed MirrorFeed::stop_for(FeedStop reason) {
@@ -108,8 +122,11 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   // Moldau passes records that it has given up at the start of its log without an error.
   const bool is_below_start = !answer.diverging && answer.log_start > answer.fetch_offset &&
                               !MUTANT("link-passes-a-leading-gap");
+  if (is_below_start && has_any_of(answer.lost, options_.partition->bounds()))
+    return stop_for({.kind = Kind::kHasLastCopy});
   if (answer.out_of_range || is_below_start) return stop_for({.kind = Kind::kOutOfRange});
   if (answer.diverging) return stop_for({.kind = Kind::kDiverged, .diverging = *answer.diverging});
+  if (ends_within_loss(answer)) return stop_for({.kind = Kind::kLostLast});
   // No checksum covers a batch's base offset and epoch. Kafka reads its high watermark before the
   // batches, so later ones are left for the next fetch, and are wrong only if they come again.
   LeaderAnswer own = answer;
@@ -132,6 +149,10 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   if (survey.largest_epoch >= options_.leader_epoch &&
       !MUTANT("link-keeps-source-epochs-too-high")) {
     return stop_for({.kind = Kind::kNeedsEpoch, .epoch = survey.largest_epoch});
+  }
+  for (const Gap& lost : answer.lost) {
+    const auto passed = passed_loss({lost.from, lost.until}, answer.fetch_offset, own.records);
+    if (passed && !options_.record_loss(*passed)) return stop_for({.kind = Kind::kPassesLoss});
   }
   const auto completed = tail ? tail->with_markers(own.records, answer.fetch_offset) : std::nullopt;
   if (completed) own.records = *completed;

@@ -22,6 +22,9 @@ struct FeedStop {
   enum class Kind : std::uint8_t {
     kFetchFailed,  // The source answered with `error`, or the connection failed.
     kOutOfRange,
+    kHasLastCopy,  // The source starts after the mirror's end, and has lost records that are here.
+    kLostLast,     // The source has lost the last records here, and goes on after them.
+    kPassesLoss,   // The source has lost records before they were copied, and that is not stored.
     kDiverged,     // The source's log differs from `diverging` on.
     kInsideBatch,  // The source's log starts inside the batch at `batch_start`.
     kNeedsEpoch,   // A batch has `epoch`, and the mirror's leader epoch is not above it.
@@ -64,6 +67,8 @@ class MirrorFeed final : public Follower {
     std::shared_ptr<const CheckedTail> checked_tail;
     std::optional<SourceGap> gap;  // The source has told how its transactions have ended.
     std::shared_ptr<std::atomic<std::uint64_t>> mirrored_bytes;
+    // It returns whether the loss of these offsets is stored, and is called on the loop's executor.
+    std::function<bool(OffsetRange)> record_loss;
     // It is called at most once, on the loop's executor.
     std::function<void(FeedStop)> stopped;
   };

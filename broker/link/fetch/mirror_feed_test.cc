@@ -41,6 +41,11 @@ class FeedFromSource : public testing::Test {
         .needs_last_batch = needs_last_batch,
         .comparison = comparison,
         .mirrored_bytes = bytes,
+        .record_loss =
+            [this](OffsetRange lost) {
+              losses.push_back({lost.start, lost.end});
+              return stores_losses;
+            },
         .stopped = [this](const FeedStop& stop) { stops.push_back(stop.kind); }});
     loop->assign({{{{1, 1}, index}, feed, {"t", kSourceTopic}}});
     run();
@@ -91,6 +96,8 @@ class FeedFromSource : public testing::Test {
   bool needs_last_batch = false;
   MirrorFeed::Comparison comparison = MirrorFeed::Comparison::kNever;
   Stops stops;
+  bool stores_losses = false;
+  std::vector<Gap> losses;
 };
 
 TEST_F(FeedFromSource, AsksAsAConsumerWithTheSourcesIdAndEpochs) {
@@ -105,6 +112,32 @@ TEST_F(FeedFromSource, AsksAsAConsumerWithTheSourcesIdAndEpochs) {
   EXPECT_EQ(position.fetch_offset, 1);
   EXPECT_EQ(position.last_fetched_epoch, 4);
   EXPECT_EQ(position.current_leader_epoch, 5);
+}
+
+TEST_F(FeedFromSource, PassesALossOfTheSourceOnlyOnceItIsStored) {
+  const Data lossy{.moldau_losses = {{.start_offset = 0, .end_offset = 3}}};
+  assign();
+  answer(lossy, batch(0, 5));
+  EXPECT_TRUE(losses.empty());
+  answer(lossy, batch(3, 5));
+  EXPECT_EQ(stops, Stops{FeedStop::Kind::kPassesLoss});
+  EXPECT_EQ(end(), base::Offset(1));
+  stores_losses = true;
+  assign();
+  answer(lossy, batch(3, 5));
+  EXPECT_EQ(losses.back(), (Gap{base::Offset(1), base::Offset(3)}));
+  EXPECT_EQ(end(), base::Offset(4));
+}
+
+TEST_F(FeedFromSource, TellsLostRecordsThatItHasFromDeletedOnes) {
+  assign();
+  answer({}, batch(0, 5));
+  for (const std::int64_t start : {1, 0}) {
+    assign();
+    answer({.log_start_offset = 3, .moldau_losses = {{.start_offset = start, .end_offset = 3}}},
+           batch(3, 5));
+  }
+  EXPECT_EQ(stops, (Stops{FeedStop::Kind::kOutOfRange, FeedStop::Kind::kHasLastCopy}));
 }
 
 TEST_F(FeedFromSource, StopsWithoutAppendingAtAnythingUnusual) {

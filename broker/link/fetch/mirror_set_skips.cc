@@ -59,6 +59,39 @@ std::int64_t known_loss_end(const meta::Mirror& mirror, std::int32_t partition,
 
 }  // namespace
 
+// After a failover, the source's own report may be gone.
+bool MirrorSet::record_source_loss(LossReports& reports,
+                                   const std::shared_ptr<Partition>& partition, OffsetRange lost) {
+  meta::Loss loss = unmirrored_loss(*partition, lost,
+                                    "The link's source has lost these records before they were "
+                                    "copied, so consumers skip them here too. "
+                                    "Transactions that ended among them may count as aborted.");
+  loss.kind = meta::LossKind::kSkipped;
+  return reports.record_as_leader(loss) && reports.record(loss);
+}
+
+void MirrorSet::on_source_loss(Items::iterator at, FeedStop::Kind kind) {
+  Item& item = at->second;
+  if (kind == FeedStop::Kind::kPassesLoss) {
+    retry(at, proto::MirrorPartitionStatus::UNAVAILABLE,
+          "The source has lost records before they were copied, and the mirror waits until that "
+          "loss is stored. "
+          "If `moldau loss list` is full, acknowledge some.");
+  } else if (!item.is_in(meta::MirrorState::kResyncing)) {
+    halt_as_truncated(
+        at,
+        "The source has lost records, and the mirror has the only copy of some. Read them here, "
+        "and then run "
+        "`moldau link resync` to drop them and go on. `moldau link failover` keeps them.");
+  } else if (kind == FeedStop::Kind::kLostLast) {
+    const base::Offset start = item.partition->bounds().start;
+    drop(at, start, StartsOver{start});
+  } else {
+    enter(at, Phase::kRanging);
+    item.needs_range = true;
+  }
+}
+
 // Later leaders recognize the loss by its offsets. Its message keeps an earlier one from covering
 // it.
 void MirrorSet::halt_as_truncated(Items::iterator at, const std::string& message) {

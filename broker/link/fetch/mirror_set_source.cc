@@ -5,6 +5,7 @@
 
 #include "broker/link/core/followed_topics.h"
 #include "broker/link/fetch/mirror_set.h"
+#include "broker/membership/loss_reports.h"
 #include "broker/replication/replica_read.h"
 #include "common/base/mutant.h"
 #include "common/wire/msg/metadata_request.h"
@@ -247,6 +248,8 @@ void MirrorSet::start_feed(Items::iterator at, const io::Address& address) {
       .checked_tail = item.checked_tail,
       .gap = std::exchange(item.gap, std::nullopt),
       .mirrored_bytes = parts_.mirrored_bytes,
+      .record_loss =
+          std::bind_front(record_source_loss, std::ref(*node_.loss_reports), item.partition),
       .stopped = stopped});
   item.feed->refuse_compacted(may_have_missed_tombstones(item));
   loops_.assign(leader, address,
