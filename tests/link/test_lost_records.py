@@ -22,9 +22,9 @@ def lost_ranges(sites: Sites, bootstrap: str) -> list[tuple[int, int]]:
     return [(each["start_offset"], each["end_offset"]) for each in losses(sites, bootstrap)]
 
 
-def fill_segments(bootstrap: str) -> None:
+def fill_segments(bootstrap: str, count: int = 10) -> None:
     producer = Producer({"bootstrap.servers": bootstrap})
-    for _ in range(10):
+    for _ in range(count):
         producer.produce("t", "x" * 400)
         equal(producer.flush(TIMEOUT), 0, "the records without an answer")
 
@@ -74,8 +74,54 @@ def report_what_was_never_copied(sites: Sites) -> None:
     east.brokers[0].start()
     link.until("the source gives up its first records", lambda: offsets(a, "t") == [(12, 20)])
     link.run("resume")
+    link.until("the mirror stops", lambda: lost_ranges(sites, b) == [(10, None)])
+    equal([record.offset for record in read_all(b, ["t"])], list(range(10)), "the last copy")
+    link.run("resync", "--yes")
     link.until("the mirror has the last record", lambda: offsets(b, "t")[0][1] == 20)
-    equal(lost_ranges(sites, b), [(10, 12)], "the mirror's losses")
+    check((10, 12) in lost_ranges(sites, b), losses(sites, b))
+
+
+def report_a_gap_that_was_never_copied(sites: Sites) -> None:
+    east, west, link = mirrored_segments(sites)
+    a, b = east.bootstrap, west.bootstrap
+    link.run("pause")
+    fill_segments(a)
+    lose_segments(east.brokers[0], [12, 14])
+    east.brokers[0].start()
+    link.run("resume")
+    link.until("the mirror has the last record", lambda: offsets(b, "t")[0][1] == 20)
+    equal(lost_ranges(sites, b), [(12, 16)], "the mirror's losses")
+
+
+def stop_within_a_gap(sites: Sites) -> None:
+    east, west, link = mirrored_segments(sites)
+    a, b = east.bootstrap, west.bootstrap
+    fill_segments(a, 1)
+    await_caught_up(link)
+    link.run("pause")
+    fill_segments(a, 9)
+    lose_segments(east.brokers[0], [10, 12])
+    east.brokers[0].start()
+    link.run("resume")
+    link.until("the mirror stops", lambda: lost_ranges(sites, b) == [(11, None)])
+    check("the only copy" in " ".join(link.run("status", code=1).split()), "the status should name the cause")
+    link.run("resync", "--yes")
+    link.until("the mirror has the last record", lambda: offsets(b, "t")[0][1] == 20)
+    check((10, 14) in lost_ranges(sites, b), losses(sites, b))
+
+
+def move_a_group_that_is_among_lost_records(sites: Sites) -> None:
+    east, west, link = mirrored_segments(sites)
+    a, b = east.bootstrap, west.bootstrap
+    commit(a, "g", "t", [1])
+    lose_segments(east.brokers[0])
+    east.brokers[0].start()
+    link.until("the source gives up its first records", lambda: offsets(a, "t") == [(2, 10)])
+    sites.commands(a).run("loss", "acknowledge", "--all")
+    link.until("the mirror follows the source's start", lambda: offsets(b, "t") == [(2, 10)])
+    link.run("promote", "--yes")
+    read = Reader("g", b, ["t"], continues=True).start().stop_after(8)
+    equal([record.offset for record in read], list(range(2, 10)), "the records that are left")
 
 
 def keep_on_the_way_back(sites: Sites) -> None:
@@ -115,6 +161,24 @@ def add_group_while_paused(sites: Sites, is_promoted: bool = False) -> None:
     check_exactly_once(read, written, "the group, which repeats records")
 
 
+def add_group_with_a_lost_place_after_the_promotion(sites: Sites) -> None:
+    a, b = (node.bootstrap for node in two_nodes(sites))
+    create_topic(sites, a, "t", 1)
+    write(a, ["t"], 40)
+    commit(a, "late", "t", [2])
+    sites.commands(a).run("topic", "delete-records", "t", "--before", "10", "--yes")
+    link = sites.link(b, "dr")
+    link.run("create", "--source", a, "--topics", "*", "--groups", "other")
+    await_caught_up(link)
+    link.run("promote", "--yes")
+    link.run("pause")
+    link.run("update", "--groups", "*")
+    link.run("status", "--wait", code=1)
+    equal(Reader("late", b, ["t"], continues=True).start().stop_after(30)[0].offset, 10, "the first record")
+    link.run("resume")
+    link.until("the loss", lambda: [each["application"] for each in losses(sites, b)] == ["late"])
+
+
 def start_before_a_lost_place_is_copied(sites: Sites) -> None:
     a, b = (node.bootstrap for node in two_nodes(sites))
     create_topic(sites, a, "t", 1)
@@ -142,9 +206,13 @@ def start_before_a_lost_place_is_copied(sites: Sites) -> None:
 def run_lost_records(suite: Suite, sites: Sites) -> None:
     run_tests(suite, sites, {
         "lost records: a mirror keeps them until the source acknowledges": keep_until_acknowledged,
-        "lost records: a mirror that was behind reports what it skips": report_what_was_never_copied,
+        "lost records: a mirror that was behind stops, and reports what it skips": report_what_was_never_copied,
+        "lost records: a mirror reports the gap that it copies": report_a_gap_that_was_never_copied,
+        "lost records: a mirror that has a part of a gap stops": stop_within_a_gap,
+        "lost records: a group among them goes on after its move": move_a_group_that_is_among_lost_records,
         "lost records: the way back reports and keeps them": keep_on_the_way_back,
         "lost records: a group that is added to a paused link skips none": add_group_while_paused,
         "lost records: the same after a promotion": functools.partial(add_group_while_paused, is_promoted=True),
+        "lost records: such a group had lost its place": add_group_with_a_lost_place_after_the_promotion,
         "lost records: a group that starts before its deleted offset is copied": start_before_a_lost_place_is_copied},
         long=True)
