@@ -156,6 +156,7 @@ WaitStep CatchUpWait::wait_for_groups(const admin::LinkDescription& link, std::i
     if (sync.may_be_delayed_longer() || *age_ms + sync.offsets_delay_ms() > waited_ms)
       return {Verdict::kWait, as_clause(sync.offsets_held_by())};
   }
+  if (lacks_promoted_offsets(link)) return {Verdict::kWait, "some groups have no offsets here yet"};
   for (const auto& group : link.sync().groups()) {
     if (group.state() == proto::LinkSyncStatus::Group::BEHIND && group.source_members() == 0 &&
         since_records_ms < kIdleGroupTimeoutMs) {

@@ -58,13 +58,17 @@ TEST(CatchUpWait, OffsetsThatAreHeldBackMustBeFromAfterItsStart) {
   EXPECT_EQ(wait.next(link, 70'000).verdict, WaitVerdict::kGiveUp);
 }
 
-TEST(CatchUpWait, APausedPromotedLinkIsNotDoneWhileAddedGroupsLackTheirOffsets) {
+TEST(CatchUpWait, APromotedLinkIsNotDoneWhileAddedGroupsLackTheirOffsets) {
   admin::LinkDescription link = admin::test_link();
   admin::add_test_mirror(link, "t", {{}}, meta::MirrorState::kPromoted);
   link.mutable_link()->set_paused(true);
   EXPECT_EQ(CatchUpWait().next(link, 1000).verdict, WaitVerdict::kDone);
   link.mutable_link()->set_first_offsets_since(7);
   EXPECT_EQ(CatchUpWait().next(link, 1000).verdict, WaitVerdict::kGiveUp);
+  link.mutable_link()->set_paused(false);
+  CatchUpWait wait;
+  for (const std::int64_t waited_ms : {1000, 60'000})
+    EXPECT_EQ(wait.next(link, waited_ms).verdict, WaitVerdict::kWait);
 }
 
 TEST(CatchUpWait, TopicsAndGroupsMustHaveBeenReadAgain) {
