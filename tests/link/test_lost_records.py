@@ -100,14 +100,16 @@ def stop_within_a_gap(sites: Sites) -> None:
     await_caught_up(link)
     link.run("pause")
     fill_segments(a, 9)
+    commit(b, "local", "t", [11])
     lose_segments(east.brokers[0], [10, 12])
     east.brokers[0].start()
     link.run("resume")
     link.until("the mirror stops", lambda: lost_ranges(sites, b) == [(11, None)])
-    check("the only copy" in " ".join(link.run("status", code=1).split()), "the status should name the cause")
+    check("from offset 10 on" in " ".join(link.run("status", code=1).split()), "the status should name the cause")
     link.run("resync", "--yes")
     link.until("the mirror has the last record", lambda: offsets(b, "t")[0][1] == 20)
     check((10, 14) in lost_ranges(sites, b), losses(sites, b))
+    equal(committed(b, "local", "t")[0][0], 10, "the offset of a group that had read the dropped record")
 
 
 def move_a_group_that_is_among_lost_records(sites: Sites) -> None:

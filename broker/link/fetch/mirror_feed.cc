@@ -29,18 +29,26 @@ std::optional<FeedStop> stop_after(const Followed& followed) {
   return std::nullopt;
 }
 
-bool has_any_of(const std::vector<Gap>& lost, const Partition::Bounds& bounds) {
-  return std::ranges::any_of(lost, [&](const Gap& each) {
-    return std::max(each.from, bounds.start) < std::min(each.until, bounds.end);
-  });
+// Returns the first lost offset that the mirror has.
+std::optional<base::Offset> first_kept(const std::vector<Gap>& lost,
+                                       const Partition::Bounds& bounds) {
+  base::Offset first = bounds.end;
+  for (const Gap& each : lost) {
+    if (each.until > bounds.start) first = std::min(first, std::max(each.from, bounds.start));
+  }
+  return first < bounds.end ? std::optional(first) : std::nullopt;
 }
 
 // The source fills a gap with an empty batch, which cannot be appended from its middle.
-bool ends_within_loss(const LeaderAnswer& answer) {
+std::optional<FeedStop> stop_within_loss(const LeaderAnswer& answer) {
   const auto first = record::BatchView::parse(answer.records);
-  return first && first->count() == 0 && first->base_offset() < answer.fetch_offset &&
-         std::ranges::any_of(
-             answer.lost, [&](const Gap& each) { return each.from < answer.fetch_offset; });
+  if (!first || first->count() > 0 || first->base_offset() >= answer.fetch_offset ||
+      std::ranges::none_of(answer.lost,
+                           [&](const Gap& each) { return each.from < answer.fetch_offset; }))
+    return std::nullopt;
+  return FeedStop{.kind = FeedStop::Kind::kLostLast,
+                  .batch_start = first->base_offset(),
+                  .epoch = first->leader_epoch()};
 }
 
 }  // namespace
@@ -122,11 +130,12 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   // Moldau passes records that it has given up at the start of its log without an error.
   const bool is_below_start = !answer.diverging && answer.log_start > answer.fetch_offset &&
                               !MUTANT("link-passes-a-leading-gap");
-  if (is_below_start && has_any_of(answer.lost, options_.partition->bounds()))
-    return stop_for({.kind = Kind::kHasLastCopy});
+  if (const auto kept =
+          is_below_start ? first_kept(answer.lost, options_.partition->bounds()) : std::nullopt)
+    return stop_for({.kind = Kind::kHasLastCopy, .batch_start = *kept});
   if (answer.out_of_range || is_below_start) return stop_for({.kind = Kind::kOutOfRange});
   if (answer.diverging) return stop_for({.kind = Kind::kDiverged, .diverging = *answer.diverging});
-  if (ends_within_loss(answer)) return stop_for({.kind = Kind::kLostLast});
+  if (auto stop = stop_within_loss(answer)) return stop_for(std::move(*stop));
   // No checksum covers a batch's base offset and epoch. Kafka reads its high watermark before the
   // batches, so later ones are left for the next fetch, and are wrong only if they come again.
   LeaderAnswer own = answer;

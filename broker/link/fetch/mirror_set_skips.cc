@@ -70,22 +70,25 @@ bool MirrorSet::record_source_loss(LossReports& reports,
   return reports.record_as_leader(loss) && reports.record(loss);
 }
 
-void MirrorSet::on_source_loss(Items::iterator at, FeedStop::Kind kind) {
+void MirrorSet::on_source_loss(Items::iterator at, const FeedStop& stop) {
   Item& item = at->second;
-  if (kind == FeedStop::Kind::kPassesLoss) {
+  if (stop.kind == FeedStop::Kind::kPassesLoss) {
     retry(at, proto::MirrorPartitionStatus::UNAVAILABLE,
           "The source has lost records before they were copied, and the mirror waits until that "
           "loss is stored. "
           "If `moldau loss list` is full, acknowledge some.");
   } else if (!item.is_in(meta::MirrorState::kResyncing)) {
     halt_as_truncated(
-        at,
-        "The source has lost records, and the mirror has the only copy of some. Read them here, "
-        "and then run "
-        "`moldau link resync` to drop them and go on. `moldau link failover` keeps them.");
-  } else if (kind == FeedStop::Kind::kLostLast) {
+        at, "The source has lost records from offset " + std::to_string(stop.batch_start.value()) +
+                " on, and the mirror has the only copy of some. Read them here, and then run "
+                "`moldau link resync` to drop them and go on. `moldau link failover` keeps them.");
+  } else if (stop.kind == FeedStop::Kind::kLostLast) {
     const base::Offset start = item.partition->bounds().start;
-    drop(at, start, StartsOver{start});
+    // In a compacted log, the lost records may have replaced earlier ones.
+    if (item.partition->config()->compacts || stop.batch_start <= start)
+      return drop(at, start, StartsOver{start});
+    drop(at, stop.batch_start,
+         EpochDiverges{{.leader_epoch = stop.epoch, .end = stop.batch_start}});
   } else {
     enter(at, Phase::kRanging);
     item.needs_range = true;
