@@ -115,6 +115,18 @@ def unverified_copies(stack: Stack) -> None:
     equal(topic.values(), ["7"], "the records without the option")
 
 
+def aborted_twin(stack: Stack) -> None:
+    """After a truncation, the offset of a committed copy has an aborted record with the same contents."""
+    topic, queue, letters = queue_with_letters(stack, "letters-twin", True)
+    run_script(deps.python(), TRANSACTIONS, stack.node.bootstrap, topic.name, "abort")
+    queue.settle("reject", *queue.take(1))
+    headers = headers_of(await_letters(letters, 1)[0])
+    letters.add({"value": "abort", "headers": {**headers, "__dlq.moldau.aborted": "false"}})
+    said = stack.commands.run("group", "redrive", queue.group, "--yes", code=1)
+    equal(said.count("belongs to an aborted transaction"), 1, "the warnings of the redrive")
+    equal(topic.values(), ["abort"], "the committed copy")
+
+
 def copied_topic(stack: Stack) -> None:
     """The topic gets another ID. Its first two records come back, and the third offset gets an unrelated one."""
     topic, queue, letters = queue_with_letters(stack, "letters-moved", False)
@@ -225,6 +237,7 @@ def run_dead_letters(suite: Suite, stack: Stack) -> None:
     suite.run("dead letters: aborted copies are not redriven", lambda: aborted_records(stack, True))
     suite.run("dead letters: an open transaction hides no other outcome", lambda: overlapping_transactions(stack))
     suite.run("dead letters: copies without an outcome can be skipped", lambda: unverified_copies(stack))
+    suite.run("dead letters: a committed copy is sent although its offset is aborted", lambda: aborted_twin(stack))
     suite.run("dead letters: originals are recognized in a copy of their topic", lambda: copied_topic(stack))
     suite.run("dead letters: a redrive that must be repeated sends nothing", lambda: refused_redrive(stack))
     suite.run("dead letters: they do not go round in circles", lambda: circles(stack))
