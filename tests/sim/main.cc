@@ -19,6 +19,7 @@
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
 #include "tests/sim/cluster/owners/owners_workload.h"
+#include "tests/sim/cluster/product/lost_source.h"
 #include "tests/sim/cluster/product/moved_groups.h"
 #include "tests/sim/cluster/product/product_workload.h"
 #include "tests/sim/cluster/restore/restore_workload.h"
@@ -81,6 +82,7 @@ const std::map<std::string, std::function<void(sim::World&)>> kWorkloads = {
     {"many-reactors", sim::run_many_reactors},
     {"hundred-brokers", sim::run_hundred_brokers},
     {"link", sim::run_link},
+    {"link-lost-source", sim::run_lost_source},
     {"link-moved-groups", sim::run_moved_groups},
     {"product", sim::run_product},
     {"tiered-owners", sim::run_tiered_owners},

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/mutant.h"
+
 namespace broker::api {
 namespace {
 
@@ -182,7 +184,7 @@ std::int64_t visible_repeat_end(const AskedOffsets& asked, const group::FetchedO
   // A consumer passes given-up records here, and must not be reset at them in another cluster.
   const meta::Topic* topic = asked.image->topic(offset.at.topic);
   std::int64_t end = offset.repeat.end;
-  if (topic != nullptr && offset.offset >= 0) {
+  if (topic != nullptr && offset.offset >= 0 && !MUTANT("link-resets-at-lost-records")) {
     end = std::max(end,
                    meta::given_up_end(meta::losses_of(*asked.image, topic->id, offset.at.partition),
                                       base::Offset(offset.offset), /*counts_not_restored=*/true)

@@ -14,6 +14,7 @@
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
 #include "tests/sim/cluster/owners/owners_workload.h"
+#include "tests/sim/cluster/product/lost_source.h"
 #include "tests/sim/cluster/product/moved_groups.h"
 #include "tests/sim/cluster/product/product_workload.h"
 #include "tests/sim/cluster/restore/restore_workload.h"
@@ -242,6 +243,8 @@ constexpr Defect kDefects[] = {
     {"group-forgets-repeats", 1, sim::run_moved_groups},
     {"link-resets-repeating-consumers", 1, sim::run_moved_groups},
     {"link-resets-unknown-consumers", 14, sim::run_moved_groups},
+    {"link-ignores-source-losses", 1, sim::run_lost_source},
+    {"link-resets-at-lost-records", 2, sim::run_lost_source},
     {"transport-trusts-the-bucket", 27, sim::run_bucket_replication},
     {"transport-delays-other-markers", 2, sim::run_bucket_bypass},
     {"transport-sends-markers-one-by-one", 2, sim::run_bucket_bypass},
