@@ -168,7 +168,7 @@ def thousand_topics(world, namespace):
     memory = world.operator_metric("process_resident_memory_bytes")
     # Most of the total is the mapped files of the program, which do not depend on the Topics.
     taken = f"the operator takes {memory / 1e6:.0f} MB, of which the Topics have added {(memory - before) / 1e6:.0f}"
-    check(memory - before <= 10e6 and memory <= 48e6, taken)
+    check(memory - before <= 10e6 and memory <= 40e6, taken)
     return f"all Ready after {took:.1f} s (applied after {applied:.1f} s); {taken}"
 
 
@@ -242,7 +242,7 @@ def many(world, namespace):
     later = world.operator_metric("process_resident_memory_bytes")
     told = (f"{peak / 1e6:.0f} MB when all were Ready, {calm / 1e6:.0f} MB after 30 s, {later / 1e6:.0f} MB after {IDLE} s more; "
             f"{work}")
-    check(max(calm, later) <= 48e6, told)
+    check(max(calm, later) <= 40e6, told)
     return told
 
 
