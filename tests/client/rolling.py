@@ -97,8 +97,7 @@ def roll(suite, cluster, wanted):
             rolling.await_end()
             return rolling.so_far()
 
-        # A group may move faster than such a library joins and leaves it, so its failures slow the restarts down.
-        with Rolling(cluster, lambda: max(map(len, list(reasons.values())), default=0)) as rolling:
+        with Rolling(cluster) as rolling:
             suite.run_all(tests, at_once=3)
             suite.run(f"client of a cluster: brokers restart while clients {what}", run)
 

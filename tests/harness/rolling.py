@@ -19,9 +19,8 @@ class Rolling:
     """`with Rolling(cluster) as rolling:` restarts brokers until the block ends; what goes wrong with it is raised by
     await_end()."""
 
-    def __init__(self, cluster, slowdown=lambda: 0):
-        """`slowdown` returns how many further pauses follow a restart."""
-        self.cluster, self.slowdown = cluster, slowdown
+    def __init__(self, cluster):
+        self.cluster = cluster
         self.restarts, self.slowest, self.waited = 0, 0.0, 0.0
         self.ended, self.error = threading.Event(), None
         self.thread = threading.Thread(target=self.run)
@@ -52,7 +51,7 @@ class Rolling:
                 self.cluster.dev("restart", "broker", str(number))
                 self.slowest = max(self.slowest, time.monotonic() - began)
                 self.restarts += 1
-                self.ended.wait(PAUSE * (1 + self.slowdown()))
+                self.ended.wait(PAUSE)
         except Exception as error:  # whatever it is, await_end() tells it
             self.error = error
 
