@@ -29,7 +29,7 @@ void KubeHttp::Credentials::reread_locked() {
   auto ca = read_file(access_.ca_file);
   if (!ca || ca->empty() || *ca == view_.ca_pem) return;
   view_.ca_pem = std::move(*ca);
-  ++view_.ca_generation;
+  view_.tls_cache = host::make_http_tls_cache();
 }
 
 KubeHttp::Credentials::View KubeHttp::Credentials::view() {
@@ -76,13 +76,14 @@ io::HttpResult KubeHttp::Connection::send(io::HttpRequest request) {
 io::HttpClient* KubeHttp::Connection::client_for(const Credentials::View& view) {
   const base::Lock lock(mutex_);
   if (stopped_) return nullptr;
-  if (client_ && ca_generation_ == view.ca_generation) return client_.get();
+  if (client_ && tls_cache_ == view.tls_cache) return client_.get();
   const Access& access = credentials_.access();
-  ca_generation_ = view.ca_generation;
+  tls_cache_ = view.tls_cache;
   client_ = host::make_http_client({.tls = {.ca_pem = view.ca_pem,
                                             .verifies_server = access.verify,
                                             .certificate_pem = access.certificate_pem,
-                                            .key_pem = access.key_pem},
+                                            .key_pem = access.key_pem,
+                                            .cache = view.tls_cache},
                                     .connect_to = access.host,
                                     .keep_alive = options_.connection_idle});
   return client_.get();

@@ -3,11 +3,11 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <memory>
 #include <string>
 
 #include "common/base/mutex.h"
+#include "common/host/http/http_client.h"
 #include "common/io/http.h"
 #include "operator/shell/access.h"
 #include "operator/shell/kube_http.h"
@@ -22,7 +22,9 @@ class KubeHttp::Credentials {
   struct View {
     std::string token;
     std::string ca_pem;
-    std::uint64_t ca_generation = 0;  // grows when the CA became another
+    // All connections share one TLS context, because every watch has a connection. A new CA gets a
+    // new cache.
+    std::shared_ptr<host::HttpTlsCache> tls_cache = host::make_http_tls_cache();
   };
   View view();
   void reread();
@@ -61,7 +63,7 @@ class KubeHttp::Connection {
 
   Credentials& credentials_;
   const KubeHttpOptions& options_;
-  std::uint64_t ca_generation_ = 0;
+  std::shared_ptr<host::HttpTlsCache> tls_cache_;
   base::Mutex mutex_;
   // Only the thread that sends replaces it, so that thread may use it without the mutex.
   std::unique_ptr<io::HttpClient> client_ MOLDAU_GUARDED_BY(mutex_);

@@ -282,6 +282,22 @@ TEST_F(KubeHttpTest, RefusesUnknownServer) {
   EXPECT_EQ(result.error().status, 0);
   EXPECT_NE(result.error().message.find("not signed by the configured CA"), std::string::npos);
 }
+TEST_F(KubeHttpTest, TrustsOnlyTheCaThatTheFileHasNow) {
+  const auto file =
+      std::filesystem::temp_directory_path() / ("kube_http_ca_" + std::to_string(::getpid()));
+  std::ofstream(file) << identity.pem();
+  server.Get(".*", [](const auto&, auto& out) { out.set_content("{}", "application/json"); });
+  access.ca_file = file.string();
+  options.reread_every = milliseconds(0);
+  options.threads = 1;
+  start();
+  EXPECT_TRUE(get().has_value());
+  std::ofstream(file) << Identity().pem();
+  EXPECT_FALSE(get().has_value());
+  std::ofstream(file) << identity.pem();
+  EXPECT_TRUE(get().has_value());
+  std::filesystem::remove(file);
+}
 TEST_F(KubeHttpTest, RefusesServerOfAnotherName) {
   access.tls_server_name = "elsewhere";
   start();
