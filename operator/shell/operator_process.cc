@@ -14,6 +14,7 @@
 #include "common/host/reactor/blocking_pool.h"
 #include "common/host/reactor/reactor_pool.h"
 #include "common/host/reactor/signals.h"
+#include "common/host/unused_code.h"
 #include "operator/node/lease.h"
 #include "operator/node/loop.h"
 #include "operator/shell/kube_http.h"
@@ -72,6 +73,7 @@ class Process {
                {{"api", options_.access.to_string()},
                 {"http", http->to_string()},
                 {"identity", options_.identity}});
+    host::unmap_unused_code();
     pool_[0].post([this] { begin(); });
     wait_for_end();
     // Threads may still hold a connection that answers to nobody: nothing here is worth waiting
