@@ -57,9 +57,7 @@ def roll(suite, cluster, wanted):
         try:
             clients.begin(client, cluster)
         except CommandFailed as failure:
-            if tries == 1:
-                raise
-            note(name, failure)
+            note(name, failure, tries)
             return begin(name, make, tries - 1)
         return tries
 
@@ -68,12 +66,13 @@ def roll(suite, cluster, wanted):
             try:
                 return clients.end(made[name], cluster)
             except CommandFailed as failure:
-                if tries == 1:
-                    raise
-                note(name, failure)
+                note(name, failure, tries)
             tries = begin(name, make, tries - 1)
 
-    def note(name, failure):
+    def note(name, failure, tries):
+        """Fails the test if this was the last attempt."""
+        if tries == 1:
+            raise CommandFailed(f"{failure}\nThe earlier attempts failed with: {told(name)}") from failure
         lines = str(failure).splitlines()
         reasons[name].append(next((line.strip() for line in lines if line.strip().startswith("error\t")), lines[-1])[:150])
 
