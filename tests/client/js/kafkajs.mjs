@@ -29,7 +29,9 @@ async function withAdmin (job, work) {
 
 // Reads `want` messages through the group and commits behind the last of each partition.
 async function readThroughGroup (job, want) {
-  const consumer = connect(job).consumer({ groupId: job.group })
+  // KafkaJS sends LeaveGroup once, to the coordinator that it knows, and only after its last Fetch has returned. With its
+  // default wait of five seconds, that coordinator has usually moved while brokers restart. This is Java's default.
+  const consumer = connect(job).consumer({ groupId: job.group, maxWaitTimeInMs: 500 })
   await consumer.connect()
   await consumer.subscribe({ topics: [job.topic], fromBeginning: true })
   const next = new Map()
