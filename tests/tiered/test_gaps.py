@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from confluent_kafka import Producer
+from confluent_kafka import Consumer, Producer
 
 from harness import link
 from harness.checks import Failed, check, equal
@@ -162,6 +162,25 @@ def segment_is_missing(lost: int, with_manifests: bool, remedy: str, sites: Tier
     if with_manifests:
         equal(problems(sites, minio, "--rebuild"), [], "the problems after the second rebuild")
     expect_records(sites, node, minio, lines(0, 30), 30)
+
+
+def restore_a_group_in_a_gap(lost: int, sites: TieredSites) -> None:
+    minio = sites.start_minio()
+    node, commands = start(sites, minio)
+    fill(sites, node, 0, 30)
+    commands.run("group", "seek", "billing", "--topic", "orders", "--to", str(lost + 5), "--execute")
+    minio.delete(keys_of(minio, ".log")[lost // 10])
+    give_up(commands, expect_gap(node, commands, lost))
+    expect_records(sites, node, minio, lines(0, lost) + lines(lost + 10, 30), 30)
+    lose(node)
+    node, _ = start(sites, minio, "--restore")
+    consumer = Consumer({"bootstrap.servers": node.bootstrap, "group.id": "billing", "auto.offset.reset": "latest"})
+    try:
+        consumer.subscribe(["orders"])
+        read = consumer.consume(30 - lost, link.TIMEOUT)
+    finally:
+        consumer.close()
+    equal([record.offset() for record in read], list(range(lost + 10, 40)), "what the group reads")
 
 
 def await_remote(topic: RawTopic) -> None:
@@ -328,6 +347,9 @@ def run_gaps(suite: Suite, sites: TieredSites) -> None:
     for fault, behind in (("missing", 0), ("damaged", 0), ("outdated", 1), ("outdated", 2)):
         sites.run(suite, f"gaps: a restored copy's manifest is {fault}" + (f" by {behind}" if behind else ""),
                   functools.partial(restore_without_manifest, fault, behind), long=fault != "missing")
+    for lost in (0, 10):
+        sites.run(suite, f"gaps: a restored group goes on behind the records that were given up at {lost}",
+                  functools.partial(restore_a_group_in_a_gap, lost), long=True)
     for remedy in ("late", "rebuilt", "given up"):
         sites.run(suite, f"gaps: the remainder of a moved bucket is {remedy}",
                   functools.partial(bucket_is_moved, remedy), long=True)

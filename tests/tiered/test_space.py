@@ -164,6 +164,33 @@ def marker_is_dropped(small: SmallBroker) -> None:
         equal([each for each in values if len(each) < 20], ["committed"], "the records of transactions")
 
 
+def mirror_has_some_dropped_records(small: SmallBroker) -> None:
+    mirror = small.sites.new_moldau()
+    mirror.start()
+    copy = small.sites.link(mirror.bootstrap, "copy")
+    copy.run("create", "--source", small.commands.bootstrap, "--topics", "*")
+    small.write(10)
+    small.await_uploads()
+    copy.await_same_logs(small.commands.bootstrap, ["events"])
+    small.minio.kill()
+    small.write(11)
+    until_equal("the mirror's end", WAIT, lambda: link.end_offsets(mirror.bootstrap, "events"), [21])
+    copy.run("pause")
+    small.commands.run(*DROP_OLDEST)
+    small.write(200)
+    small.minio.start()
+    small.await_uploads()
+    dropped = small.missing_offsets()
+    check(20 in dropped and 21 in dropped, f"the mirror should end among the dropped records: {dropped}")
+
+    copy.run("resume")
+    until_equal("the mirror's end", WAIT, lambda: link.end_offsets(mirror.bootstrap, "events"), [221])
+    equal([each.offset for each in link.batches(mirror.bootstrap, "events", 0)],
+          [*range(21), *range(dropped[-1] + 1, 221)], "the mirror's offsets")
+    (kind, start, end), = losses(small.sites.commands(mirror.bootstrap))
+    check((kind, start) == ("skipped", 21) and end > dropped[-1], f"the mirror's loss: {kind} from {start} to {end}")
+
+
 def run_space(suite: Suite, sites: TieredSites) -> None:
     sites.run(suite, "space: retention goes on despite future timestamps, and after a restart in an outage",
               retention_goes_on, long=True)
@@ -173,3 +200,5 @@ def run_space(suite: Suite, sites: TieredSites) -> None:
               functools.partial(on_small_disk, disk_fills_behind_a_quota), long=True)
     sites.run(suite, "space: a transaction whose marker is dropped stays aborted, also in a mirror",
               functools.partial(on_small_disk, marker_is_dropped), long=True)
+    sites.run(suite, "space: a mirror keeps the dropped records that it has, and reports the others",
+              functools.partial(on_small_disk, mirror_has_some_dropped_records), long=True)
