@@ -11,6 +11,6 @@ target_link_libraries(operator_shell PRIVATE OpenSSL::Crypto yaml-cpp)
 
 moldau_program(moldau-operator SOURCES main.cc DEPS operator_shell operator_types CLI11::CLI11 host_allocator)
 
-moldau_test(operator_shell_test SOURCES access_test.cc kube_http_test.cc secured_test.cc DEPS operator_shell host_allocator
-  FIRST operator_types operator_plan operator_node)
+moldau_test(operator_shell_test SOURCES access_test.cc http_form_test.cc kube_http_test.cc secured_test.cc
+  DEPS operator_shell host_allocator FIRST operator_types operator_plan operator_node)
 target_link_libraries(operator_shell_test PRIVATE PkgConfig::cpp_httplib OpenSSL::SSL OpenSSL::Crypto)

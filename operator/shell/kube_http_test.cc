@@ -172,21 +172,6 @@ TEST_F(KubeHttpTest, TellsRefusals) {
   EXPECT_FALSE(get().has_value());
 }
 
-// Goal: checks write nothing, and a creation is not forced.
-TEST(HttpForms, OfChecksAndCreations) {
-  const auto target = [](const ApiCall& call) { return form_of(call).target; };
-  const std::string pods = "/api/v1/namespaces/n/pods";
-  EXPECT_EQ(target({Verb::kTry, &kPods, "n"}), pods + "?dryRun=All&fieldValidation=Strict");
-  EXPECT_EQ(target({Verb::kTryApply, &kPods, "n", "a"}),
-            pods + "/a?fieldManager=moldau-operator&force=true&dryRun=All");
-  ApiCall call{Verb::kApply, &kPods, "n", "a"};
-  call.force = false;
-  EXPECT_EQ(target(call), pods + "/a?fieldManager=moldau-operator");
-  call = {Verb::kList, &kPods, "n"};
-  call.only_name = "a";
-  EXPECT_EQ(target(call), pods + "?fieldSelector=metadata.name%3Da");
-}
-
 // Goal: writes go as the API wants them. Method: the server keeps what came.
 TEST_F(KubeHttpTest, Writes) {
   struct Came {
