@@ -17,12 +17,18 @@ std::optional<proto::Record> lift_producer_ids(std::int64_t found, const meta::I
   return record;
 }
 
-std::optional<proto::Record> move_producer_ids(std::uint64_t entropy, const meta::Image& image) {
+std::optional<proto::Record> move_producer_ids(std::uint64_t entropy, const meta::Image& image,
+                                               std::string_view source_cluster_id) {
   if (meta::producer_id_range(image.next_producer_id()) != 0) return std::nullopt;
   // The first range is left out, because an allocator that has used up the shared range enters it.
-  constexpr std::int64_t kFirst = meta::kFirstOwnProducerIdRange + 1;
-  constexpr auto kCount = static_cast<std::uint64_t>(meta::kProducerIdRangeCount - kFirst);
-  const std::int64_t range = kFirst + static_cast<std::int64_t>(entropy % kCount);
+  std::int64_t first = meta::kFirstOwnProducerIdRange + 1;
+  std::int64_t end = meta::kProducerIdRangeCount;
+  if (!source_cluster_id.empty()) {
+    const bool is_lower = image.cluster_id().to_string() < source_cluster_id;
+    (is_lower ? end : first) = meta::kProducerIdRangeCount / 2;
+  }
+  const std::int64_t range =
+      first + static_cast<std::int64_t>(entropy % static_cast<std::uint64_t>(end - first));
   proto::Record record;
   record.mutable_producer_ids()->set_next_id(range << meta::kProducerIdRangeBits);
   record.mutable_producer_ids()->set_shared_range_end(image.next_producer_id());

@@ -1,9 +1,12 @@
 // Tests what a link's coordinator can ask for.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <limits>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <vector>
 
@@ -188,6 +191,25 @@ TEST_F(DecideLinks, KeepsProducerIdsInARangeOfItsOwn) {
   EXPECT_EQ(image->shared_range_end(), 4000);
   EXPECT_FALSE(lift_producer_ids(own + kRange, *image));
   EXPECT_TRUE(lift_producer_ids(own, *image));
+}
+
+// Goal: two clusters that mirror each other share neither a range nor its neighbour, which has the
+// derived IDs of forwarded batches. Method: one source sorts before this cluster, and one after it.
+TEST_F(DecideLinks, DrawsProducerIdsApartFromTheReverseLink) {
+  const auto pair_of_ranges = [this](std::uint64_t entropy, std::string_view source) {
+    const auto moved = move_producer_ids(entropy, *image, source);
+    return meta::producer_id_range(moved.value().producer_ids().next_id()) / 2;
+  };
+  std::set<std::int64_t> lower;
+  std::set<std::int64_t> upper;
+  for (std::uint64_t entropy = 0; entropy < meta::kProducerIdRangeCount; ++entropy) {
+    lower.insert(pair_of_ranges(entropy, "~"));
+    upper.insert(pair_of_ranges(entropy, "!"));
+  }
+  EXPECT_GT(*lower.begin(), 0);
+  EXPECT_LT(*lower.rbegin(), *upper.begin());
+  EXPECT_LT(*upper.rbegin(), meta::kProducerIdRangeCount / 2);
+  EXPECT_GT(std::min(lower.size(), upper.size()), 32'000U);
 }
 
 // Goal: a coordinator whose image lacks a promotion cannot close the promoted topic.
