@@ -12,6 +12,7 @@
 #include "common/admin/links.h"
 #include "common/admin/seek.h"
 #include "common/base/return_if_error.h"
+#include "common/meta/tier/loss.h"
 #include "proto/link_check.pb.h"
 #include "proto/link_methods.h"
 #include "tests/sim/cluster/link/link_commands.h"
@@ -76,6 +77,13 @@ class Switchover {
   void create_link() {
     if (random_.chance(1, 2)) run_.start_faults();
     run_.await("the link is not created", [this] { return link_.create() ? "" : "it is missing"; });
+    await_mirrors();
+    const base::Instant began = world_.now();
+    if (!is_reverse_) set_up_tiering(run_, target_);
+    await_groups_read_after(began);
+  }
+
+  void await_mirrors() {
     run_.await("the link does not begin", [this]() -> std::string {
       for (const std::string& name : run_.features.topics()) {
         const meta::Topic* topic = target_.image().topic(name);
@@ -85,9 +93,6 @@ class Switchover {
       }
       return "";
     });
-    const base::Instant began = world_.now();
-    if (!is_reverse_) set_up_tiering(run_, target_);
-    await_groups_read_after(began);
   }
 
   void await_groups_read_after(base::Instant time) {
@@ -213,6 +218,21 @@ class Switchover {
     co_return client::Try<void>();
   }
 
+  // A reversal does not fill the former primary's gaps. If it has reported one, the operator
+  // deletes that mirror, and the link copies it whole.
+  void copy_kept_gaps() {
+    for (const std::string& name : run_.features.topics()) {
+      const meta::Topic* topic = target_.image().topic(name);
+      bool has_gap = false;
+      for (std::int32_t index = 0; topic && target_.image().partition(name, index); ++index) {
+        for (const meta::Loss* loss : meta::losses_of(target_.image(), topic->id, index))
+          has_gap = has_gap || loss->message.contains("does not copy them back");
+      }
+      if (has_gap) target_.delete_topic(topic->id);
+    }
+    await_mirrors();
+  }
+
   void verify() {
     world_.trace("operator verifies");
     run_.heal();
@@ -221,6 +241,7 @@ class Switchover {
       std::string why = attend() ? check_verification() : "the status is not available";
       // The failover has undone a deletion that the former primary still has, so it is repeated.
       if (is_reverse_ && why.contains("lacks the source's oldest records")) purge_orders(run_);
+      if (is_reverse_ && why.contains("that are missing here")) copy_kept_gaps();
       return why;
     });
   }
