@@ -28,7 +28,7 @@ moldau_library(sim_restore SOURCES owners/owners_workload.cc owners/tenant.cc
   restore/generation.cc restore/partial_copy.cc restore/restore_workload.cc undo/undo_workload.cc DEPS sim_link)
 moldau_library(sim_product
   SOURCES product/applications.cc product/audit.cc product/deployment.cc product/features.cc product/ledger.cc
-    product/ledger_producer.cc product/link_procedures.cc product/procedures.cc product/product_workload.cc
+    product/ledger_producer.cc product/link_procedures.cc product/standby.cc product/procedures.cc product/product_workload.cc
     product/lost_source.cc product/moved_groups.cc product/workers.cc
   DEPS sim_restore admin client_share)
 moldau_test(sim_cluster_test SOURCES cluster_test.cc DEPS sim_cluster sim_share host_allocator

@@ -18,6 +18,7 @@
 #include "tests/sim/cluster/link/link_commands.h"
 #include "tests/sim/cluster/product/audit.h"
 #include "tests/sim/cluster/product/procedures.h"
+#include "tests/sim/cluster/product/standby.h"
 
 namespace sim::product {
 namespace {
@@ -27,8 +28,6 @@ using std::chrono::seconds;
 
 // This group stands for a nightly job, which the operator sets back to have it run again.
 constexpr const char* kReportGroup = "report";
-// The second cluster has a topic and a group of this name, on which the shop's user has no rights.
-constexpr const char* kPayroll = "payroll";
 constexpr const char* kLocksKey = "share.partition.max.record.locks";
 
 // Runs one link from the primary to the standby, until the two have changed places.
@@ -363,43 +362,6 @@ class Switchover {
   const bool forwards_;
   LinkCommands link_;
 };
-
-void set_up_standby(Deployment& run) {
-  Region& region = run.add_region();
-  run.set_regions(*run.primary, &region);
-  set_up_clients(run, region);
-  if (!run.features.security) return run.prepare_shop(region);
-  run.await("a topic is not created",
-            [&] { return region.create_topic(kPayroll, 1, 3, {}) ? "" : kPayroll; });
-  run.insist(region, "create a group", [](Client& kafka) {
-    return admin::commit_seek(kafka, kPayroll, {{{kPayroll, 0}, 0}});
-  });
-}
-
-// A reverse link skips a topic whose last partitions had not been mirrored before the failover.
-void match_partition_counts(Deployment& run) {
-  for (const std::string& topic : run.features.topics()) {
-    run.await("no partition is added", [&] {
-      const auto count =
-          static_cast<std::int32_t>(run.standby->image().topic(topic)->partitions.size());
-      if (run.primary->image().partition(topic, count - 1) != nullptr) return "";
-      run.primary->add_partitions(topic, count);
-      run.run_for_up_to(4000);
-      return "the source has too few";
-    });
-  }
-}
-
-void check_payroll_is_private(Deployment& run) {
-  Client& kafka = new_application_client(*run.primary, run.features, "visitor");
-  run.await("a user without rights is not refused", [&] {
-    const auto offsets = run.attempt(kafka, client::fetch_committed(kafka, kPayroll, false));
-    if (offsets) run.facts.wrong("the source's ACLs give access to a group of the other cluster");
-    const bool is_refused =
-        !offsets && offsets.error().code == wire::ErrorCode::kGroupAuthorizationFailed;
-    return is_refused ? "" : objection_of(offsets);
-  });
-}
 
 }  // namespace
 
