@@ -152,7 +152,14 @@ io::Task<void> LossReports::send() {
         services_.controller.call(proto::methods::kReportLosses, request, kLossReportTimeout,
                                   services_.home, std::move(done));
       });
-      if (reply && reply->offset() >= 0) backoff.reset();
+      if (reply && reply->offset() >= 0) {
+        backoff.reset();
+      } else {
+        // This broker may have been replaced and elected again meanwhile, with another log. The
+        // callers report again what is still true.
+        const base::Lock lock(mutex_);
+        as_leader_.clear();
+      }
     }
     co_await io::pause_for(services_.home, backoff.next());
   }

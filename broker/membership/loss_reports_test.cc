@@ -25,7 +25,9 @@ class ReportedLosses : public testing::Test {
                       for (const auto& each : request.losses())
                         *batch.add_records()->mutable_loss() = each;
                       if (is_storing) apply(batch);
-                      reply("");
+                      proto::AlterLossesReply answer;
+                      answer.set_offset(is_storing ? image->offset().value() : -1);
+                      reply(answer.SerializeAsString());
                     });
   }
   ~ReportedLosses() override { executor.kill(); }
@@ -81,6 +83,28 @@ TEST_F(ReportedLosses, AReplacedLeaderDropsItsLoss) {
   run();
   EXPECT_EQ(request_count, 0);
   EXPECT_FALSE(reports.record_as_leader(loss));
+}
+
+// Goal: a leader's loss that was not stored is sent again only if it is reported again, because
+// the broker may have been replaced and elected again in between.
+TEST_F(ReportedLosses, ALeaderSendsItsLossOnceForEachReport) {
+  finalize();
+  proto::RecordBatch batch;
+  auto& topic = *batch.add_records()->mutable_topic();
+  topic.set_name("t");
+  topic.mutable_topic_id()->set_low(7);
+  auto& partition = *batch.add_records()->mutable_partition();
+  partition.mutable_topic_id()->set_low(7);
+  partition.add_replicas(1);
+  partition.add_isr(1);
+  partition.set_leader(1);
+  apply(batch);
+  is_storing = false;
+  for (const int count : {1, 2}) {
+    EXPECT_FALSE(reports.record_as_leader({.topic = "t", .partition = 0}));
+    run();
+    EXPECT_EQ(request_count, count);
+  }
 }
 
 TEST_F(ReportedLosses, AWithdrawalLeavesOtherLosses) {
