@@ -26,11 +26,11 @@ def truncate_the_source(sites: Sites) -> None:
     a, b = source.bootstrap, target.bootstrap
     create_topic(sites, a, "orders", 1)
     write(a, ["orders"], 10)
+    commit(a, "idle", "orders", [20])  # The backup has it, because the link removes an offset that the source lacks.
     source.stop()
     backup = shutil.copytree(source.data, f"{source.data}-backup")
     source.start()
     write(a, ["orders"], 10, "lost")
-    commit(a, "idle", "orders", [20])
     link = mirror_all(sites, a, b)
     await_caught_up(link)
     await_offset(b, "idle", 20)
@@ -42,7 +42,6 @@ def truncate_the_source(sites: Sites) -> None:
     source.restart()
     await_problems(link, {"orders-0": "truncated"})
     write(a, ["orders"], 8, "new")
-    commit(a, "idle", "orders", [20])
     commit(a, "busy", "orders", [18])
     await_offset(b, "busy", 0)  # Its results may be among the records that the mirror lacks.
     link.run("resync", "--yes")
