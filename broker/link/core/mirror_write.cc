@@ -63,9 +63,11 @@ std::optional<base::ProducerId> forwarded_producer_id(const meta::Image& image,
   if (id.value() < 0 || id.value() >= image.shared_range_end() || image.level() < base::kLossLevel)
     return std::nullopt;
   // An ID in this cluster's own range would lift its allocator, so this takes the upper half of the
-  // neighbouring range.
+  // neighbouring range. The cluster ID selects a place there, in case two clusters share a range.
   const std::int64_t range = meta::producer_id_range(image.next_producer_id()) ^ 1;
-  return base::ProducerId((((2 * range) + 1) << (meta::kProducerIdRangeBits - 1)) + id.value());
+  constexpr std::int64_t kHalf = std::int64_t{1} << (meta::kProducerIdRangeBits - 1);
+  const auto start = static_cast<std::int64_t>(image.cluster_id().low % (kHalf / 2));
+  return base::ProducerId((((2 * range) + 1) * kHalf) + start + id.value());
 }
 
 std::expected<std::string, MirrorRefusal> link_for_write(const meta::Image& image,

@@ -8,29 +8,30 @@ namespace controller::cluster {
 
 std::optional<proto::Record> lift_producer_ids(std::int64_t found, const meta::Image& image) {
   const std::int64_t next = image.next_producer_id();
-  const std::int64_t most = std::numeric_limits<std::int64_t>::max() - 3 * meta::kProducerIdBlock;
+  // Another cluster may have drawn the same range, and then goes on behind `found`.
+  constexpr std::int64_t kBlocksLeftToOthers = 1 << 14;
+  const std::int64_t skipped = meta::producer_id_range(next) == 0 ? 2 : kBlocksLeftToOthers;
+  const std::int64_t most =
+      std::numeric_limits<std::int64_t>::max() - (skipped + 1) * meta::kProducerIdBlock;
   if (found < next || found > most) return std::nullopt;
   if (meta::producer_id_range(found) != meta::producer_id_range(next)) return std::nullopt;
   proto::Record record;
-  record.mutable_producer_ids()->set_next_id((found / meta::kProducerIdBlock + 2) *
+  record.mutable_producer_ids()->set_next_id((found / meta::kProducerIdBlock + skipped) *
                                              meta::kProducerIdBlock);
   return record;
 }
 
-std::optional<proto::Record> move_producer_ids(std::uint64_t entropy, const meta::Image& image,
-                                               std::string_view source_cluster_id) {
+std::optional<proto::Record> move_producer_ids(std::uint64_t entropy, const meta::Image& image) {
   if (meta::producer_id_range(image.next_producer_id()) != 0) return std::nullopt;
   // The first range is left out, because an allocator that has used up the shared range enters it.
-  std::int64_t first = meta::kFirstOwnProducerIdRange + 1;
-  std::int64_t end = meta::kProducerIdRangeCount;
-  if (!source_cluster_id.empty()) {
-    const bool is_lower = image.cluster_id().to_string() < source_cluster_id;
-    (is_lower ? end : first) = meta::kProducerIdRangeCount / 2;
-  }
-  const std::int64_t range =
-      first + static_cast<std::int64_t>(entropy % static_cast<std::uint64_t>(end - first));
+  constexpr std::int64_t kFirst = meta::kFirstOwnProducerIdRange + 1;
+  constexpr auto kCount = static_cast<std::uint64_t>(meta::kProducerIdRangeCount - kFirst);
+  const std::int64_t range = kFirst + static_cast<std::int64_t>(entropy % kCount);
+  // Two clusters may draw the same range, so each also begins somewhere in its first quarter.
+  constexpr std::uint64_t kQuarter = std::uint64_t{1} << (meta::kProducerIdRangeBits - 2);
+  const auto start = static_cast<std::int64_t>(entropy / kCount % kQuarter);
   proto::Record record;
-  record.mutable_producer_ids()->set_next_id(range << meta::kProducerIdRangeBits);
+  record.mutable_producer_ids()->set_next_id((range << meta::kProducerIdRangeBits) + start);
   record.mutable_producer_ids()->set_shared_range_end(image.next_producer_id());
   return record;
 }

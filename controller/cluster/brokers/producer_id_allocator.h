@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string_view>
 
 #include "common/meta/image.h"
 #include "proto/records.pb.h"
@@ -15,10 +14,8 @@ namespace controller::cluster {
 // if the ID lies in the range of another cluster, which this one never reaches.
 std::optional<proto::Record> lift_producer_ids(std::int64_t found, const meta::Image& image);
 
-// Moves the allocator from the range that all clusters share to the one that `entropy` selects.
-// Returns nothing if it has left the shared range before. With the cluster ID of a link's source,
-// the order of the two IDs selects a half of the ranges, so the reverse link draws from the other.
-std::optional<proto::Record> move_producer_ids(std::uint64_t entropy, const meta::Image& image,
-                                               std::string_view source_cluster_id = {});
+// Moves the allocator from the range that all clusters share to a place that `entropy` selects.
+// Returns nothing if it has left the shared range before.
+std::optional<proto::Record> move_producer_ids(std::uint64_t entropy, const meta::Image& image);
 
 }  // namespace controller::cluster

@@ -358,8 +358,7 @@ Decision<proto::SyncLinkReply> sync_link(const proto::SyncLinkRequest& request,
   for (const base::Uuid id : updates.new_mirrors()) reports.forget_topic(id);
   if (!updates.new_mirrors().empty() && !MUTANT("link-keeps-producer-ids")) {
     const std::uint64_t entropy = request.entropy() ^ random.next() ^ image.cluster_id().low;
-    if (auto moved = move_producer_ids(entropy, image, request.source_cluster_id()))
-      out.records.push_back(std::move(*moved));
+    if (auto moved = move_producer_ids(entropy, image)) out.records.push_back(std::move(*moved));
   }
   return out;
 }

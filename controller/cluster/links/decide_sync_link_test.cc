@@ -1,12 +1,11 @@
 // Tests what a link's coordinator can ask for.
 #include <gtest/gtest.h>
 
-#include <algorithm>
+#include <cstdlib>
 #include <limits>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
-#include <string_view>
 #include <tuple>
 #include <vector>
 
@@ -193,23 +192,26 @@ TEST_F(DecideLinks, KeepsProducerIdsInARangeOfItsOwn) {
   EXPECT_TRUE(lift_producer_ids(own, *image));
 }
 
-// Goal: two clusters that mirror each other share neither a range nor its neighbour, which has the
-// derived IDs of forwarded batches. Method: one source sorts before this cluster, and one after it.
-TEST_F(DecideLinks, DrawsProducerIdsApartFromTheReverseLink) {
-  const auto pair_of_ranges = [this](std::uint64_t entropy, std::string_view source) {
-    const auto moved = move_producer_ids(entropy, *image, source);
-    return meta::producer_id_range(moved.value().producer_ids().next_id()) / 2;
-  };
-  std::set<std::int64_t> lower;
-  std::set<std::int64_t> upper;
-  for (std::uint64_t entropy = 0; entropy < meta::kProducerIdRangeCount; ++entropy) {
-    lower.insert(pair_of_ranges(entropy, "~"));
-    upper.insert(pair_of_ranges(entropy, "!"));
+// Goal: two clusters that draw the same range hand out different IDs, also after one has found an
+// ID of the other in its logs.
+TEST_F(DecideLinks, KeepsProducerIdsApartInOneRange) {
+  constexpr std::int64_t kMany = 10'000'000;
+  base::Random seeded(7);
+  std::map<std::int64_t, std::int64_t> start_in_range;
+  int shared_count = 0;
+  for (int cluster = 0; cluster < 3000; ++cluster) {
+    const std::int64_t start = move_producer_ids(seeded.next(), *image)->producer_ids().next_id();
+    const auto [other, is_new] = start_in_range.emplace(meta::producer_id_range(start), start);
+    if (is_new) continue;
+    ++shared_count;
+    EXPECT_GT(std::abs(start - other->second), kMany);
   }
-  EXPECT_GT(*lower.begin(), 0);
-  EXPECT_LT(*lower.rbegin(), *upper.begin());
-  EXPECT_LT(*upper.rbegin(), meta::kProducerIdRangeCount / 2);
-  EXPECT_GT(std::min(lower.size(), upper.size()), 32'000U);
+  EXPECT_GT(shared_count, 10);
+  sync(source_topic("t"));
+  const std::int64_t found = image->next_producer_id() + kMany;
+  const std::int64_t lifted = lift_producer_ids(found, *image)->producer_ids().next_id();
+  EXPECT_GT(lifted, found + kMany);
+  EXPECT_EQ(meta::producer_id_range(lifted), meta::producer_id_range(found));
 }
 
 // Goal: a coordinator whose image lacks a promotion cannot close the promoted topic.
