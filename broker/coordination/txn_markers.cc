@@ -70,7 +70,8 @@ bool report_and_abort(Node& node, Partition& partition, const std::optional<Prod
                       io::Executor& back) {
   if (!open) return false;
   // A restarted leader may still hand over to a replica that has the marker.
-  if (partition.bounds().awaits_comparison) return true;
+  const ReplicaBounds bounds = partition.bounds();
+  if (bounds.awaits_comparison) return true;
   const base::Offset first = *open->current_txn_first_offset;
   meta::Loss loss{.kind = meta::LossKind::kAborted,
                   .topic = partition.topic(),
@@ -82,7 +83,8 @@ bool report_and_abort(Node& node, Partition& partition, const std::optional<Prod
                       "A transaction among these records may have lost its marker, as in an "
                       "unclean election or "
                       "a return to snapshots. Its outcome is unknown, so it is aborted."};
-  if (!node.loss_reports->record_as_leader(loss) && !MUTANT("txn-aborts-before-its-report"))
+  if (!node.loss_reports->record_as_leader(loss, bounds.leader_epoch) &&
+      !MUTANT("txn-aborts-before-its-report"))
     return true;
   append_marker(node, {partition.topic(), partition.index()}, &partition,
                 {.producer = {open->producer_id, open->producer_epoch},

@@ -53,16 +53,18 @@ bool LossReports::is_acknowledged(const meta::Loss& loss) {
   return known != nullptr && known->is_acknowledged;
 }
 
-bool LossReports::record_as_leader(meta::Loss loss) {
+bool LossReports::record_as_leader(meta::Loss loss, base::LeaderEpoch leader_epoch) {
   const meta::ImagePtr image = services_.image();
   if (image->level() < base::kLossLevel || meta::find_loss(*image, loss) != nullptr) return true;
   const base::Lock lock(mutex_);
-  if (as_leader_.size() >= kLossesPerRequest ||
-      std::ranges::any_of(as_leader_, [&](const auto& each) { return each.covers(loss); }))
+  const auto covers = [&](const auto& each) {
+    return each.second == leader_epoch && each.first.covers(loss);
+  };
+  if (as_leader_.size() >= kLossesPerRequest || std::ranges::any_of(as_leader_, covers))
     return false;
   log_loss(services_.diag, loss);
   loss.time_ms = services_.clock.wall_ms();
-  as_leader_.push_back(std::move(loss));
+  as_leader_.emplace_back(std::move(loss), leader_epoch);
   send_soon();
   return false;
 }
@@ -133,17 +135,21 @@ io::Task<void> LossReports::send() {
       const base::Lock lock(mutex_);
       std::erase_if(waiting_, [&](const auto& loss) { return find_loss(*image, loss) != nullptr; });
       std::erase_if(closed_, [&](std::int64_t id) { return image->losses().find(id) == nullptr; });
-      std::erase_if(as_leader_, [&](const meta::Loss& loss) {
+      std::erase_if(as_leader_, [&](const auto& each) {
+        const auto& [loss, leader_epoch] = each;
         const meta::Partition* partition = image->partition(loss.topic, loss.partition);
         return partition == nullptr || partition->leader != services_.self ||
-               find_loss(*image, loss) != nullptr;
+               partition->leader_epoch > leader_epoch || find_loss(*image, loss) != nullptr;
       });
       is_sending_ = !waiting_.empty() || !as_leader_.empty() || !closed_.empty();
       if (!is_sending_) co_return;
       for (const meta::Loss& loss : waiting_) {
         if (request.losses_size() < kLossesPerRequest) *request.add_losses() = record_of(loss);
       }
-      for (const meta::Loss& loss : as_leader_) *request.add_losses_as_leader() = record_of(loss);
+      for (const auto& [loss, leader_epoch] : as_leader_) {
+        *request.add_losses_as_leader() = record_of(loss);
+        request.add_leader_epochs(leader_epoch.value());
+      }
       request.mutable_closed_gaps()->Add(closed_.begin(), closed_.end());
     }
     if (image->level() >= base::kLossLevel) {
@@ -152,14 +158,7 @@ io::Task<void> LossReports::send() {
         services_.controller.call(proto::methods::kReportLosses, request, kLossReportTimeout,
                                   services_.home, std::move(done));
       });
-      if (reply && reply->offset() >= 0) {
-        backoff.reset();
-      } else {
-        // This broker may have been replaced and elected again meanwhile, with another log. The
-        // callers report again what is still true.
-        const base::Lock lock(mutex_);
-        as_leader_.clear();
-      }
+      if (reply && reply->offset() >= 0) backoff.reset();
     }
     co_await io::pause_for(services_.home, backoff.next());
   }

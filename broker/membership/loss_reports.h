@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "broker/membership/controller_client.h"
@@ -38,9 +39,9 @@ class LossReports {
   bool record(meta::Loss loss);
   // Does the same, and returns whether somebody has acknowledged the loss.
   bool is_acknowledged(const meta::Loss& loss);
-  // Works like record(), but drops the loss if another broker turns out to lead the partition.
+  // Works like record(), but drops the loss unless this broker still leads in `leader_epoch`.
   // Below base::kLossLevel it only returns true, so call record() once the change is committed.
-  bool record_as_leader(meta::Loss loss);
+  bool record_as_leader(meta::Loss loss, base::LeaderEpoch leader_epoch);
   // Withdraws the partition's gaps that `is_closed` selects, even if they are acknowledged.
   void close_gaps(const base::Uuid& topic_id, std::int32_t partition,
                   const std::function<bool(const meta::Loss&)>& is_closed);
@@ -64,7 +65,7 @@ class LossReports {
   const Services services_;
   mutable base::Mutex mutex_;
   std::vector<meta::Loss> waiting_ MOLDAU_GUARDED_BY(mutex_);
-  std::vector<meta::Loss> as_leader_ MOLDAU_GUARDED_BY(mutex_);
+  std::vector<std::pair<meta::Loss, base::LeaderEpoch>> as_leader_ MOLDAU_GUARDED_BY(mutex_);
   std::set<std::int64_t> closed_ MOLDAU_GUARDED_BY(mutex_);
   bool is_sending_ MOLDAU_GUARDED_BY(mutex_) = false;
   io::TaskScope scope_;

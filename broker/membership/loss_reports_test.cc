@@ -25,9 +25,7 @@ class ReportedLosses : public testing::Test {
                       for (const auto& each : request.losses())
                         *batch.add_records()->mutable_loss() = each;
                       if (is_storing) apply(batch);
-                      proto::AlterLossesReply answer;
-                      answer.set_offset(is_storing ? image->offset().value() : -1);
-                      reply(answer.SerializeAsString());
+                      reply("");
                     });
   }
   ~ReportedLosses() override { executor.kill(); }
@@ -79,15 +77,14 @@ TEST_F(ReportedLosses, ALossCountsOnlyOnceTheMetadataHasIt) {
 // Goal: a broker that does not lead the partition may give up nothing, and stops sending.
 TEST_F(ReportedLosses, AReplacedLeaderDropsItsLoss) {
   finalize();
-  EXPECT_FALSE(reports.record_as_leader(loss));
+  EXPECT_FALSE(reports.record_as_leader(loss, base::LeaderEpoch(0)));
   run();
   EXPECT_EQ(request_count, 0);
-  EXPECT_FALSE(reports.record_as_leader(loss));
+  EXPECT_FALSE(reports.record_as_leader(loss, base::LeaderEpoch(0)));
 }
 
-// Goal: a leader's loss that was not stored is sent again only if it is reported again, because
-// the broker may have been replaced and elected again in between.
-TEST_F(ReportedLosses, ALeaderSendsItsLossOnceForEachReport) {
+// Goal: a broker that leads again, perhaps with another log, does not send what it found before.
+TEST_F(ReportedLosses, ALeaderSendsItsLossOnlyInItsEpoch) {
   finalize();
   proto::RecordBatch batch;
   auto& topic = *batch.add_records()->mutable_topic();
@@ -98,12 +95,13 @@ TEST_F(ReportedLosses, ALeaderSendsItsLossOnceForEachReport) {
   partition.add_replicas(1);
   partition.add_isr(1);
   partition.set_leader(1);
+  partition.set_leader_epoch(4);
   apply(batch);
-  is_storing = false;
-  for (const int count : {1, 2}) {
-    EXPECT_FALSE(reports.record_as_leader({.topic = "t", .partition = 0}));
+  for (const int epoch : {2, 4}) {
+    EXPECT_FALSE(
+        reports.record_as_leader({.topic = "t", .partition = 0}, base::LeaderEpoch(epoch)));
     run();
-    EXPECT_EQ(request_count, count);
+    EXPECT_EQ(request_count > 0, epoch == 4);
   }
 }
 

@@ -67,7 +67,7 @@ bool MirrorSet::record_source_loss(LossReports& reports,
                                     "copied, so consumers skip them here too. "
                                     "Transactions that ended among them may count as aborted.");
   loss.kind = meta::LossKind::kSkipped;
-  return reports.record_as_leader(loss) && reports.record(loss);
+  return reports.record_as_leader(loss, partition->bounds().leader_epoch) && reports.record(loss);
 }
 
 void MirrorSet::on_source_loss(Items::iterator at, const FeedStop& stop) {
@@ -180,13 +180,15 @@ io::Task<void> MirrorSet::skip_gaps() {
 }
 
 io::Task<void> MirrorSet::record_and_skip(Skip skip, std::optional<meta::Loss> loss) {
-  const auto is_recorded = [&] {
-    return !loss ||
-           (node_.loss_reports->record_as_leader(*loss) && node_.loss_reports->record(*loss));
+  const auto is_recorded = [&](const Item& item) {
+    LossReports& reports = *node_.loss_reports;
+    return !loss || (reports.record_as_leader(*loss, item.partition->bounds().leader_epoch) &&
+                     reports.record(*loss));
   };
   base::Backoff backoff(kMirrorPauseMin, kMirrorPauseMax);
   auto at = find(skip.asked.key, skip.asked.turn);
-  for (; at != items_.end() && !is_recorded(); at = find(skip.asked.key, skip.asked.turn)) {
+  for (; at != items_.end() && !is_recorded(at->second);
+       at = find(skip.asked.key, skip.asked.turn)) {
     if (backoff.failures() >= kMirrorFailuresUntilProblem) {
       set_problem(at->second, proto::MirrorPartitionStatus::UNAVAILABLE,
                   "The source has deleted records before they were copied, and the mirror waits "

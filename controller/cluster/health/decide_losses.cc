@@ -87,9 +87,12 @@ Decision<proto::AlterLossesReply> report_losses(const proto::ReportLossesRequest
   LossChanges changes(image, out.records);
   for (const std::int64_t id : request.closed_gaps()) changes.close_gap(id);
   for (const proto::LossRecord& loss : request.losses()) changes.add(meta::loss_of(loss));
-  for (const proto::LossRecord& record : request.losses_as_leader()) {
+  for (int i = 0; i < std::min(request.losses_as_leader_size(), request.leader_epochs_size());
+       ++i) {
+    const proto::LossRecord& record = request.losses_as_leader(i);
     const meta::Partition* partition = image.partition(record.topic(), record.partition());
-    if (partition != nullptr && partition->leader.value() == request.broker_id())
+    if (partition != nullptr && partition->leader.value() == request.broker_id() &&
+        partition->leader_epoch.value() == request.leader_epochs(i))
       changes.add(meta::loss_of(record));
   }
   return out;

@@ -64,8 +64,15 @@ TEST_F(Losses, OnlyTheLeaderReportsWhatItsLogLacks) {
   proto::ReportLossesRequest request;
   request.set_broker_id(2);
   request.set_broker_epoch(epoch_of(2));
-  for (const int index : {0, 1, 2})
+  const std::int32_t epoch = partition("t", 1).leader_epoch.value();
+  for (const int index : {0, 1, 2}) {
     *request.add_losses_as_leader() = record_of(meta::Loss{.topic = "t", .partition = index});
+    request.add_leader_epochs(epoch);
+  }
+  auto earlier = request;
+  earlier.set_leader_epochs(1, epoch - 1);
+  EXPECT_EQ(take(report_losses(earlier, *image)), ErrorCode::kNone);
+  EXPECT_EQ(open_count(), 0) << "the broker has been elected again since its report";
   EXPECT_EQ(take(report_losses(request, *image)), ErrorCode::kNone);
   ASSERT_EQ(open_count(), 1);
   EXPECT_EQ(list_losses(*image).reply.losses(0).partition(), 1);
