@@ -3,6 +3,7 @@
 
 #include "common/base/mutant.h"
 #include "common/meta/features.h"
+#include "controller/cluster/brokers/producer_id_allocator.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/links/groups_ahead.h"
 #include "controller/cluster/relocation.h"
@@ -109,6 +110,9 @@ void set_feature(std::string_view name, std::int16_t level, const meta::Image& i
   if (name != meta::kLevelFeature) return;
   follow_level_change(level, image, settings, out);
   begin_tracking_first_offsets(level, image, out);
+  if (level >= base::kLossLevel && image.level() < base::kLossLevel) {
+    if (auto lifted = leave_start_of_id_range(image)) out.push_back(std::move(*lifted));
+  }
   if (level >= base::kRelocationLevel && image.relocation() == meta::Relocation::kBefore) {
     begin_relocation(image, out);
   }

@@ -4,6 +4,7 @@
 
 #include "common/meta/access.h"
 #include "common/meta/features.h"
+#include "controller/cluster/brokers/producer_id_allocator.h"
 #include "controller/cluster/decide.h"
 #include "controller/cluster/relocation.h"
 #include "controller/cluster/test_decide.h"
@@ -288,6 +289,21 @@ TEST_F(FirstLevel, HasLinksConfirmTheirFirstOffsets) {
   ASSERT_EQ(finalize(base::kLossLevel), "");
   EXPECT_NE(image->link("old")->first_offsets_since, 0);
   EXPECT_EQ(image->link("promoted")->first_offsets_since, 0);
+}
+
+// Goal: two clusters that drew the same range with 0.3.0 stop handing out the same producer IDs.
+TEST_F(FirstLevel, LeavesTheStartOfItsProducerIdRange) {
+  constexpr std::int64_t kRange = 99;
+  constexpr std::int64_t kStart = kRange << meta::kProducerIdRangeBits;
+  ASSERT_EQ(finalize(base::kLossLevel - 1), "");
+  EXPECT_FALSE(leave_start_of_id_range(*image)) << "a cluster without links keeps its IDs";
+  std::vector<proto::Record> records(1);
+  records[0].mutable_producer_ids()->set_next_id(kStart);
+  apply(records);
+  ASSERT_EQ(finalize(base::kLossLevel), "");
+  const auto place = static_cast<std::int64_t>(image->cluster_id().low % (std::uint64_t{1} << 34));
+  EXPECT_GT(image->next_producer_id(), kStart + place);
+  EXPECT_EQ(meta::producer_id_range(image->next_producer_id()), kRange);
 }
 
 // Goal: transaction decisions are synced in a new topic, and in an older one once it is upgraded.
