@@ -286,6 +286,8 @@ TEST(MirrorWrite, GivesEarlyProducersIdsOutsideBothClustersRanges) {
             meta::producer_id_range(image->next_producer_id()));
   for (const int other : {-1, 1000})
     EXPECT_FALSE(forwarded_producer_id(*image, base::ProducerId(other)));
+  const auto twin = test::MirrorMetadata{.shared_range_end = 1000, .cluster_id = {1, 5000}}.image();
+  EXPECT_GT(forwarded_producer_id(*twin, base::ProducerId(0)), id) << "it has drawn the same range";
   const auto mixed = test::MirrorMetadata{.shared_range_end = 1000, .level = 10}.image();
   EXPECT_FALSE(forwarded_producer_id(*mixed, base::ProducerId(999)));
 }

@@ -32,6 +32,7 @@ struct MirrorMetadata {
   std::vector<std::int32_t> replicas{1};
   std::int64_t shared_range_end = 0;
   std::int16_t level = base::kLossLevel;
+  base::Uuid cluster_id{1, 1};
 
   meta::ImagePtr image() const {
     meta::Builder builder(std::make_shared<meta::Image>(), base::Offset(0), 1);
@@ -40,6 +41,9 @@ struct MirrorMetadata {
       fill(record);
       EXPECT_TRUE(builder.apply(record));
     };
+    apply([&](proto::Record& out) {
+      meta::to_proto(cluster_id, out.mutable_cluster()->mutable_cluster_id());
+    });
     apply([&](proto::Record& out) { *out.mutable_link() = meta::record_of(link); });
     apply([&](proto::Record& out) {
       out.mutable_topic()->set_name(topic);
