@@ -28,7 +28,7 @@ from tree import ROOT, tracked  # noqa: E402
 
 SHOWN = 30
 # This commit has passed all checks in CI. A merge base would not do: there, origin/main is the commit under test.
-PASSED = "d0d9b1a0"
+PASSED = "35d57fdc"
 COMPILING = {"analysis": "analysis: its checks catch what they should", "clang": clang_tidy.NAME, "alone": alone.NAME}
 
 
