@@ -58,8 +58,8 @@ def dockerfile(folder):
 def from_git(folder):
     """The clone is deleted before the programs run, and they run as a user without a home."""
     bare_root(own_release(), folder)
-    run("git", "-c", f"safe.directory={ROOT}", "-c", f"safe.directory={ROOT}/.git", "clone", "--bare", ROOT,
-        folder / "srv/moldau.git")
+    run("git", "-c", f"safe.directory={ROOT}", "-c", f"safe.directory={ROOT}/.git", "clone", "--bare", "--no-local",
+        ROOT, folder / "srv/moldau.git")
     ccache = run("ccache", "--get-config", "cache_dir").strip()
     with_network(folder, """rm -rf /tmp/clone; apt-get update; apt-get install -y --no-install-recommends git
         git clone file:///srv/moldau.git /tmp/clone; HOME=/root /tmp/clone/dev install --prefix /usr/local
