@@ -5,10 +5,13 @@ the whole suite three."""
 import collections
 import itertools
 import os
+import random
+import time
 
 from client import clients
 from harness.process import CommandFailed
-from harness.rolling import Rolling
+from harness.rolling import PAUSE, Rolling
+from harness.seed import default_seed
 
 SETTINGS = {"default.replication.factor": "3", "min.insync.replicas": "2"}
 IN_EVERY_RUN = ["librdkafka", "java", "franz-go"]
@@ -45,6 +48,7 @@ def roll(suite, cluster, wanted):
     made = {}
     reasons = collections.defaultdict(list)  # why a program was run anew
     numbers = itertools.count(1)  # An attempt of the second phase must not reuse a topic of the first.
+    dice = random.Random(default_seed())
 
     def attempts(name):
         return ATTEMPTS_OFTEN if name in OFTEN else ATTEMPTS
@@ -75,6 +79,8 @@ def roll(suite, cluster, wanted):
             raise CommandFailed(f"{failure}\nThe earlier attempts failed with: {told(name)}") from failure
         lines = str(failure).splitlines()
         reasons[name].append(next((line.strip() for line in lines if line.strip().startswith("error\t")), lines[-1])[:150])
+        # An attempt can take as long as a broker's turn, and each would then meet a restart in the same call.
+        time.sleep(dice.uniform(0, PAUSE))
 
     def told(name):
         return " | ".join(reasons.pop(name, []))
