@@ -30,6 +30,7 @@ from security.secured_node import PASSWORD, acl
 
 MARKUP = """<img src=x onerror=alert(1)><script>alert(2)</script>"'&amp;/?#%41"""
 SETTINGS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "log.retention.check.interval.ms": "86400000",  # Some tests write records with old timestamps.
             "super.users": "User:ANONYMOUS", "moldau.reactors": "1"}
 
 
