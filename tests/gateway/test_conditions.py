@@ -52,8 +52,8 @@ def run_conditions(suite: Suite, stack: Stack) -> None:
     cluster = Cluster(stack.new_folder(), stack.binaries, brokers=3, controllers=1, settings=SETTINGS)
     cluster.start()
     run = functools.partial(run_column, suite, stack, cluster)
-    # With a sanitizer, a hundred cells at once make a broker slower than the gateway's timeout for a partition.
-    with concurrent.futures.ThreadPoolExecutor(1 if sanitizer.NAME else len(table)) as pool:
+    # A hundred cells at once are too many for two cores if they have a sanitizer, or the long run's records.
+    with concurrent.futures.ThreadPoolExecutor(1 if sanitizer.NAME or stack.long else len(table)) as pool:
         for column, rows in table.items():
             if not column.runs_alone:
                 pool.submit(run, column, rows)
