@@ -93,7 +93,7 @@ def report_a_gap_that_was_never_copied(sites: Sites) -> None:
     equal(lost_ranges(sites, b), [(12, 16)], "the mirror's losses")
 
 
-def stop_within_a_gap(sites: Sites) -> None:
+def stop_within_a_gap(sites: Sites, is_acknowledged: bool = False) -> None:
     east, west, link = mirrored_segments(sites)
     a, b = east.bootstrap, west.bootstrap
     fill_segments(a, 1)
@@ -103,13 +103,18 @@ def stop_within_a_gap(sites: Sites) -> None:
     commit(b, "local", "t", [11])
     lose_segments(east.brokers[0], [10, 12])
     east.brokers[0].start()
+    if is_acknowledged:
+        link.until("the source's loss", lambda: losses(sites, a))
+        sites.commands(a).run("loss", "acknowledge", "--all")
     link.run("resume")
     link.until("the mirror stops", lambda: lost_ranges(sites, b) == [(11, None)])
-    check("from offset 10 on" in " ".join(link.run("status", code=1).split()), "the status should name the cause")
+    status = " ".join(link.run("status", code=1).split())
+    check("the only copy" in status and "drop all records here" in status, status)
     link.run("resync", "--yes")
     link.until("the mirror has the last record", lambda: offsets(b, "t")[0][1] == 20)
-    check((10, 14) in lost_ranges(sites, b), losses(sites, b))
-    equal(committed(b, "local", "t")[0][0], 10, "the offset of a group that had read the dropped record")
+    equal((10, 14) in lost_ranges(sites, b), not is_acknowledged, "whether the mirror reports the gap")
+    equal([record.offset for record in read_all(b, ["t"])], [*range(10), *range(14, 20)], "the mirror's records")
+    equal(committed(b, "local", "t")[0][0], 0, "the offset of a group that had read the dropped records")
 
 
 def move_a_group_that_is_among_lost_records(sites: Sites) -> None:
@@ -211,6 +216,7 @@ def run_lost_records(suite: Suite, sites: Sites) -> None:
         "lost records: a mirror that was behind stops, and reports what it skips": report_what_was_never_copied,
         "lost records: a mirror reports the gap that it copies": report_a_gap_that_was_never_copied,
         "lost records: a mirror that has a part of a gap stops": stop_within_a_gap,
+        "lost records: the same after an acknowledgement": functools.partial(stop_within_a_gap, is_acknowledged=True),
         "lost records: a group among them goes on after its move": move_a_group_that_is_among_lost_records,
         "lost records: the way back reports and keeps them": keep_on_the_way_back,
         "lost records: a group that is added to a paused link skips none": add_group_while_paused,

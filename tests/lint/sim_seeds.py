@@ -22,7 +22,7 @@ FEWER = {"metadata-each-operation": 15, "node-moves": 5, "node-each-operation": 
          "tiered-each-operation": 2, "tiered-operations": 10, "tiered-failback": 3, "tiered-undo": 6,
          "tiered-owners": 6, "tiered-idle": 1, "slow-follower": 3, "absences": 7,
          "refused-batch": 3, "replaced-coordinator": 5, "full-coordinators": 5, "link-moved-groups": 10,
-         "link-lost-source": 10, "product": 25, "bucket-replication": 10, "bucket-bypass": 6, "many-reactors": 4}
+         "link-lost-source": 20, "product": 25, "bucket-replication": 10, "bucket-bypass": 6, "many-reactors": 4}
 # A seed of these takes about half a minute, so they run only with --long, and only so many seeds.
 LONG_ONLY = {"hundred-brokers": 2}
 STORAGE = ("node", "metadata", "rot", "tiered", "damaged", "deletions", "lookups", "restores", "upgrade")  # Prefixes.

@@ -29,26 +29,20 @@ std::optional<FeedStop> stop_after(const Followed& followed) {
   return std::nullopt;
 }
 
-// Returns the first lost offset that the mirror has.
-std::optional<base::Offset> first_kept(const std::vector<Gap>& lost,
-                                       const Partition::Bounds& bounds) {
-  base::Offset first = bounds.end;
-  for (const Gap& each : lost) {
-    if (each.until > bounds.start) first = std::min(first, std::max(each.from, bounds.start));
-  }
-  return first < bounds.end ? std::optional(first) : std::nullopt;
+bool has_any_of(const std::vector<Gap>& lost, const Partition::Bounds& bounds) {
+  return std::ranges::any_of(lost, [&](const Gap& each) {
+    return std::max(each.from, bounds.start) < std::min(each.until, bounds.end);
+  });
 }
 
-// The source fills a gap with an empty batch, which cannot be appended from its middle.
-std::optional<FeedStop> stop_within_loss(const LeaderAnswer& answer) {
+// The source fills a gap with an empty batch, which cannot be appended from its middle. It lists
+// the loss only until that is acknowledged.
+bool ends_within_gap(Partition& partition, const LeaderAnswer& answer) {
   const auto first = record::BatchView::parse(answer.records);
-  if (!first || first->count() > 0 || first->base_offset() >= answer.fetch_offset ||
-      std::ranges::none_of(answer.lost,
-                           [&](const Gap& each) { return each.from < answer.fetch_offset; }))
-    return std::nullopt;
-  return FeedStop{.kind = FeedStop::Kind::kLostLast,
-                  .batch_start = first->base_offset(),
-                  .epoch = first->leader_epoch()};
+  if (!first || first->count() > 0) return false;
+  const Partition::Bounds bounds = partition.bounds();
+  return std::max(bounds.start, first->base_offset()) < bounds.end &&
+         bounds.end < first->next_offset();
 }
 
 }  // namespace
@@ -130,12 +124,11 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   // Moldau passes records that it has given up at the start of its log without an error.
   const bool is_below_start = !answer.diverging && answer.log_start > answer.fetch_offset &&
                               !MUTANT("link-passes-a-leading-gap");
-  if (const auto kept =
-          is_below_start ? first_kept(answer.lost, options_.partition->bounds()) : std::nullopt)
-    return stop_for({.kind = Kind::kHasLastCopy, .batch_start = *kept});
+  if (is_below_start && has_any_of(answer.lost, options_.partition->bounds()))
+    return stop_for({.kind = Kind::kHasLastCopy});
   if (answer.out_of_range || is_below_start) return stop_for({.kind = Kind::kOutOfRange});
   if (answer.diverging) return stop_for({.kind = Kind::kDiverged, .diverging = *answer.diverging});
-  if (auto stop = stop_within_loss(answer)) return stop_for(std::move(*stop));
+  if (ends_within_gap(*options_.partition, answer)) return stop_for({.kind = Kind::kLostLast});
   // No checksum covers a batch's base offset and epoch. Kafka reads its high watermark before the
   // batches, so later ones are left for the next fetch, and are wrong only if they come again.
   LeaderAnswer own = answer;

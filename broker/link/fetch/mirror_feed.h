@@ -22,8 +22,8 @@ struct FeedStop {
   enum class Kind : std::uint8_t {
     kFetchFailed,  // The source answered with `error`, or the connection failed.
     kOutOfRange,
-    kHasLastCopy,  // The source has lost the mirror's records at `batch_start`, and starts later.
-    kLostLast,     // The source has lost those from `batch_start` on, but not the earlier ones.
+    kHasLastCopy,  // The source starts after the mirror's end, and has lost records that are here.
+    kLostLast,     // The source has lost the last records here, and goes on after them.
     kPassesLoss,   // The source has lost records before they were copied, and that is not stored.
     kDiverged,     // The source's log differs from `diverging` on.
     kInsideBatch,  // The source's log starts inside the batch at `batch_start`.

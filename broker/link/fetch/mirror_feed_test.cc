@@ -140,6 +140,13 @@ TEST_F(FeedFromSource, TellsLostRecordsThatItHasFromDeletedOnes) {
   EXPECT_EQ(stops, (Stops{FeedStop::Kind::kOutOfRange, FeedStop::Kind::kHasLastCopy}));
 }
 
+TEST_F(FeedFromSource, StopsInsideAGapThatTheSourceNoLongerLists) {
+  assign();
+  answer({}, batch(0, 5));
+  answer({}, record::build_empty_batch({.leader_epoch = base::LeaderEpoch(5)}, 3, 1000));
+  EXPECT_EQ(stops, Stops{FeedStop::Kind::kLostLast});
+}
+
 TEST_F(FeedFromSource, StopsWithoutAppendingAtAnythingUnusual) {
   using enum FeedStop::Kind;
   assign();

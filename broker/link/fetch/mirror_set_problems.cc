@@ -35,7 +35,7 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
     case FeedStop::Kind::kPassesLoss:
     case FeedStop::Kind::kLostLast:
     case FeedStop::Kind::kHasLastCopy:
-      return on_source_loss(at, stop);
+      return on_source_loss(at, stop.kind);
     case FeedStop::Kind::kOutOfRange:
       enter(at, Phase::kRanging);
       item.needs_range = true;

@@ -70,25 +70,23 @@ bool MirrorSet::record_source_loss(LossReports& reports,
   return reports.record_as_leader(loss, partition->bounds().leader_epoch) && reports.record(loss);
 }
 
-void MirrorSet::on_source_loss(Items::iterator at, const FeedStop& stop) {
+void MirrorSet::on_source_loss(Items::iterator at, FeedStop::Kind kind) {
   Item& item = at->second;
-  if (stop.kind == FeedStop::Kind::kPassesLoss) {
+  if (kind == FeedStop::Kind::kPassesLoss) {
     retry(at, proto::MirrorPartitionStatus::UNAVAILABLE,
           "The source has lost records before they were copied, and the mirror waits until that "
           "loss is stored. "
           "If `moldau loss list` is full, acknowledge some.");
   } else if (!item.is_in(meta::MirrorState::kResyncing)) {
     halt_as_truncated(
-        at, "The source has lost records from offset " + std::to_string(stop.batch_start.value()) +
-                " on, and the mirror has the only copy of some. Read them here, and then run "
-                "`moldau link resync` to drop them and go on. `moldau link failover` keeps them.");
-  } else if (stop.kind == FeedStop::Kind::kLostLast) {
-    const base::Offset start = item.partition->bounds().start;
-    // In a compacted log, the lost records may have replaced earlier ones.
-    if (item.partition->config()->compacts || stop.batch_start <= start)
-      return drop(at, start, StartsOver{start});
-    drop(at, stop.batch_start,
-         EpochDiverges{{.leader_epoch = stop.epoch, .end = stop.batch_start}});
+        at,
+        "The source has lost records, and the mirror has the only copy of some. `moldau loss list "
+        "--all` at the source names them, and transactions that ended among them count as aborted "
+        "there. Read them here, and then run `moldau link resync` to drop all records here and "
+        "copy the source's again. `moldau link failover` keeps them.");
+  } else if (kind == FeedStop::Kind::kLostLast) {
+    // The source has filled the gap, and aborted its transactions, in the lost records' epochs.
+    on_reused_epoch(at);
   } else {
     enter(at, Phase::kRanging);
     item.needs_range = true;

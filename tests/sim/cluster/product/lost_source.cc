@@ -117,7 +117,11 @@ class LostSource {
 
   void resume() {
     const bool has_some = start_ < copied_ && copied_ < end_;
-    if (run_.random.chance(1, 2)) run_.start_faults();
+    const bool has_faults = run_.random.chance(1, 2);
+    if (has_faults) run_.start_faults();
+    // This replica misses the resync, and the leader epochs do not show it what was dropped.
+    BrokerMachine& absent = *target_.cluster.brokers.back();
+    if (!has_faults) absent.stop();
     run_.await("the mirror does not catch up", [&] {
       if (!link_.set_paused(false)) return std::string("it is paused");
       std::string why = progress(kRecordCount);
@@ -128,6 +132,10 @@ class LostSource {
       return why;
     });
     run_.heal();
+    run_.await("a replica of the mirror does not catch up", [&] {
+      if (!absent.up()) absent.start();
+      return target_.cluster.fully_replicated(kOrders) ? "" : "it is out of sync";
+    });
     if (start_ < copied_ && !is_resynced_ && mirror_.start_offset() > start_)
       run_.facts.wrong("the mirror has deleted the last copy of records");
     const auto names_gap = [this](const meta::Loss* loss) {
