@@ -213,8 +213,9 @@ std::string resync_text(const MirrorTopics& topics) {
   using Partition = admin::MirrorPartition;
   constexpr std::pair<Partition::Problem, const char*> kEffects[] = {
       {Partition::TRUNCATED,
-       "These mirrors discard the records that the source has lost. Those of compacted topics may\n"
-       "discard all their records, and copy the source's partition again:\n"},
+       "These mirrors discard the records that the source has lost. Those of compacted topics,\n"
+       "and those whose message says so, may discard all their records, and copy the source's\n"
+       "partition again. Groups then read it again:\n"},
       {Partition::GAP,
        "These mirrors discard all their records, and continue at the source's first one. Those\n"
        "that have lost a segment may keep the records before it, and groups read the rest "

@@ -69,7 +69,9 @@ TEST(LinkText, ResyncSaysThatAPartitionMayBeCopiedAgain) {
   for (const auto problem :
        {admin::MirrorPartition::MISSED_TOMBSTONES, admin::MirrorPartition::TRUNCATED}) {
     admin::LinkDescription link = admin::test_link();
-    EXPECT_THAT(resync_text({&admin::add_test_mirror(link, "t", {{.problem = problem}})}),
+    std::string text = resync_text({&admin::add_test_mirror(link, "t", {{.problem = problem}})});
+    std::ranges::replace(text, '\n', ' ');
+    EXPECT_THAT(text,
                 HasSubstr("discard all their records, and copy the source's partition again"));
   }
 }
