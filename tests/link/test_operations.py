@@ -118,6 +118,7 @@ def freeze_a_follower_of_the_source(sites: Sites) -> None:
     link = sites.link(target.bootstrap, "dr")
     link.run("create", "--source", leader, "--topics", "orders")
     link.await_same_logs(leader, ["orders"])
+    source.controllers[0].pause()  # It would fence the follower after 15 s, when gRPC's keepalive fails.
     follower.pause()
 
     def names_the_follower() -> bool:
@@ -128,6 +129,7 @@ def freeze_a_follower_of_the_source(sites: Sites) -> None:
     link.until("promote names the frozen broker", names_the_follower)
     check(states(link) != {"orders": "promoted"}, "the topic was promoted")
     follower.resume()
+    source.controllers[0].resume()
     link.until("the promotion", lambda: link.run("promote", "--yes"))
     check_exactly_once(read_all(target.bootstrap, ["orders"]), written, "a consumer")
 
