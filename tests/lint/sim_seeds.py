@@ -73,10 +73,12 @@ def main():
     if half == "storage":
         programs = []
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        defects = pool.map(find_defects, programs)  # These take longest, so they start first.
-        for workload, ok, said, seconds in pool.map(
-                lambda w: run(sim, w, asked or LONG_ONLY.get(w, scale * FEWER.get(w, SEEDS)), scale * SECONDS_MAX),
-                workloads):
+        results = pool.map(
+            lambda w: run(sim, w, asked or LONG_ONLY.get(w, scale * FEWER.get(w, SEEDS)), scale * SECONDS_MAX),
+            workloads)
+        # These take longest. They start last, when suites with a higher priority leave more of the cores.
+        defects = pool.map(find_defects, programs)
+        for workload, ok, said, seconds in results:
             print(f"{'ok   ' if ok else 'FAIL '} sim {workload} ({seconds:.1f} s)  {said.splitlines()[-1] if said else ''}")
             passed += ok
             failed += not ok

@@ -4,12 +4,16 @@
 //
 //   sim_cluster_mutants [--find] [DEFECT]      --find: looks for the first seed of each anew
 //   sim_cluster_mutants --verbose DEFECT       prints the trace of the known seed
+#include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <string>
 #include <string_view>
+#include <thread>
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
@@ -312,12 +316,24 @@ int main(int argc, char** argv) {
       only = argv[i];
     }
   }
-  std::string missed;
-  for (const Defect& defect : kDefects) {
-    if (!only.empty() && only != defect.name) continue;
-    const bool found = (!find_anew && fails(defect, defect.seed, verbose)) || find(defect);
-    if (!found) missed += std::string(" ") + defect.name;
+  // Each core has a process, which tries an equal part of the defects.
+  const std::size_t parts = std::max(1U, std::thread::hardware_concurrency());
+  for (std::size_t part = 0; part < parts; ++part) {
+    const pid_t child = ::fork();
+    if (child < 0) std::perror("fork");
+    if (child != 0) continue;
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    std::string missed;
+    for (std::size_t at = part; at < std::size(kDefects); at += parts) {
+      const Defect& defect = kDefects[at];
+      if (!only.empty() && only != defect.name) continue;
+      const bool found = (!find_anew && fails(defect, defect.seed, verbose)) || find(defect);
+      if (!found) missed += std::string(" ") + defect.name;
+    }
+    if (!missed.empty()) std::printf("These defects were missed:%s\n", missed.c_str());
+    return missed.empty() ? 0 : 1;
   }
-  if (!missed.empty()) std::printf("These defects were missed:%s\n", missed.c_str());
-  return missed.empty() ? 0 : 1;
+  std::size_t passed = 0;
+  for (int status = 0; ::wait(&status) > 0;) passed += status == 0 ? 1 : 0;
+  return passed == parts ? 0 : 1;
 }
