@@ -90,6 +90,8 @@ def main():
         failed += not ok
         if not ok:
             print("\n".join("      " + line for line in said.splitlines()[-40:]))
+        for defect, seed, took in re.findall(r"(\S+) +found at seed (\d+) in (\S+) s", said):
+            print(f"      The known seed of {defect} is outdated. Put {seed} into its list, which saves {took} s.")
     print(f"{passed} passed, {failed} failed")
     sys.exit(failed != 0 or passed == 0)
 
