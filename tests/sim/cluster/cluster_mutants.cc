@@ -13,7 +13,6 @@
 #include <cstdio>
 #include <string>
 #include <string_view>
-#include <thread>
 
 #include "common/base/mutant.h"
 #include "tests/sim/cluster/link/link_workload.h"
@@ -317,7 +316,7 @@ int main(int argc, char** argv) {
     }
   }
   // Each core has a process, which tries an equal part of the defects.
-  const std::size_t parts = std::max(1U, std::thread::hardware_concurrency());
+  const auto parts = static_cast<std::size_t>(std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN)));
   for (std::size_t part = 0; part < parts; ++part) {
     const pid_t child = ::fork();
     if (child < 0) std::perror("fork");
