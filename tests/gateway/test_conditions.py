@@ -4,14 +4,11 @@ The rows are the lists ROWS of the modules conditions/rows_*.py, and the columns
 compares the result with what kcat reads. The result must be whole, or the reader or writer must have said that it is
 not."""
 
-import concurrent.futures
 import contextlib
-import functools
 import importlib
 import traceback
 from pathlib import Path
 
-from harness import sanitizer
 from harness.cluster import Cluster
 from harness.suite import Suite
 
@@ -51,13 +48,7 @@ def run_conditions(suite: Suite, stack: Stack) -> None:
         return
     cluster = Cluster(stack.new_folder(), stack.binaries, brokers=3, controllers=1, settings=SETTINGS)
     cluster.start()
-    run = functools.partial(run_column, suite, stack, cluster)
-    # A hundred cells at once are too many for two cores if they have a sanitizer, or the long run's records.
-    with concurrent.futures.ThreadPoolExecutor(1 if sanitizer.NAME or stack.long else len(table)) as pool:
-        for column, rows in table.items():
-            if not column.runs_alone:
-                pool.submit(run, column, rows)
+    # The cells of all conditions at once are too many for two cores that other suites use too.
     for column, rows in table.items():
-        if column.runs_alone:
-            run(column, rows)
+        run_column(suite, stack, cluster, column, rows)
     cluster.stop_cleanly()

@@ -40,7 +40,7 @@ class Column:
     """A condition, which holds for several cells at once. This base class changes nothing."""
 
     name = ""
-    runs_alone = False  # It disturbs the whole cluster.
+    stops_a_broker = False
     excuses = False  # A row may say that it is incomplete.
     causes_repeats = False
     is_slow = False

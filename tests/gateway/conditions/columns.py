@@ -52,7 +52,7 @@ class DeadBroker(Column):
     """One partition of each topic is offline for longer than the gateway waits for a partition."""
 
     name = "a dead broker"
-    runs_alone = excuses = causes_repeats = True
+    stops_a_broker = excuses = causes_repeats = True
     seconds = 4
 
     def prepare(self) -> None:
@@ -167,5 +167,5 @@ class Interruption(Column):
     interrupts = causes_repeats = True
 
 
-COLUMNS: list[type[Column]] = [SlowClient, Quota, DeadBroker, OpenTransaction, AddedPartitions, Interruption]
+COLUMNS: list[type[Column]] = [SlowClient, Quota, OpenTransaction, AddedPartitions, Interruption, DeadBroker]
 LONG_COLUMNS: list[type[Column]] = [FrozenBroker]

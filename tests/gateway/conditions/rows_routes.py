@@ -58,7 +58,7 @@ def succeeded(reply: Reply | None) -> bool:
 def rounds(cell: Cell) -> Iterator[None]:
     deadline = time.monotonic() + scaled(WITHIN)
     while True:
-        check(time.monotonic() < deadline, f"the reader has only {len(cell.received)} of {len(cell.made)} records")
+        check(time.monotonic() < deadline, f"the reader has only {len(set(cell.received))} of {len(cell.made)} records")
         yield
 
 
@@ -71,7 +71,7 @@ def pages(**query: str) -> Callable[[Cell], None]:
         for _ in rounds(cell):
             parameters = urllib.parse.urlencode({"limit": cell.column.count // 4, "cursor": cursor, **query})
             reply = request(cell, "GET", f"/v1/topics/{cell.topic}/records?{parameters}")
-            if reply and not cell.column.runs_alone:
+            if reply and not cell.column.stops_a_broker:
                 check(reply.status != 503 and '"unavailable":' not in reply.text, "a healthy partition is unavailable")
             if not reply or not succeeded(reply):
                 continue
