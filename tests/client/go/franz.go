@@ -180,6 +180,11 @@ func franzOffsets(ctx context.Context, admin *kadm.Client, j job, total int64) {
 	done("delete-records")
 
 	logs, err := admin.DescribeAllLogDirs(ctx, nil)
+	// This call needs every broker, and franz-go does not wait for one that is restarting.
+	for replicas() > 1 && err != nil && strings.Contains(err.Error(), "unable to dial") && ctx.Err() == nil {
+		time.Sleep(100 * time.Millisecond)
+		logs, err = admin.DescribeAllLogDirs(ctx, nil)
+	}
 	must(err, "describing log directories")
 	found := false
 	logs.Each(func(dir kadm.DescribedLogDir) {
