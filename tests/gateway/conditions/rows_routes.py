@@ -9,7 +9,7 @@ import urllib.parse
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from harness.checks import check, equal
+from harness.checks import Failed, check, equal
 from harness.gateway import Reply
 from harness.sanitizer import scaled
 
@@ -57,9 +57,9 @@ def succeeded(reply: Reply | None) -> bool:
 
 def rounds(cell: Cell) -> Iterator[None]:
     deadline = time.monotonic() + scaled(WITHIN)
-    while True:
-        check(time.monotonic() < deadline, f"the reader has only {len(set(cell.received))} of {len(cell.made)} records")
+    while time.monotonic() < deadline:
         yield
+    raise Failed(f"the reader has only {len(set(cell.received))} of {len(cell.made)} records")
 
 
 # --- readers
