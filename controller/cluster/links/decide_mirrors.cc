@@ -201,7 +201,7 @@ MirrorOutcome MirrorSteps::resync(const meta::Topic& topic) {
   if (topic.mirror->state == meta::MirrorState::kPromoting) {
     return mirror_refused("The topic is being promoted.");
   }
-  const char* const under_way = "The leaders are comparing their logs with the source's.";
+  const char* const under_way = "The resync has begun, and goes on even if nobody waits for it.";
   if (topic.mirror->state == meta::MirrorState::kResyncing) return mirror_waits(under_way);
   if (const std::string* why = awaited_failure(topic, meta::MirrorState::kResyncing)) {
     return mirror_refused(*why);
