@@ -15,6 +15,7 @@
 #include "common/base/return_if_error.h"
 #include "common/record/builder.h"
 #include "common/record/control.h"
+#include "common/record/gap_batch.h"
 
 namespace broker {
 namespace {
@@ -93,7 +94,7 @@ io::IoResult<bool> GapFill::add_batches(const ReplicaRead& read) {
   while (const auto batch = reader.next()) {
     RETURN_IF_ERROR(check(*batch, read.high_watermark));
     if (batch->base_offset() >= bound) {
-      append_empty(bound);  // Compaction has left nothing of the rest.
+      append_empty(bound, false);  // Compaction has left nothing of the rest.
     } else if (swap_ && swap_->fresh()->size + batch->total_size() > config_.segment_bytes) {
       return false;
     } else {
@@ -177,18 +178,19 @@ io::IoResult<std::vector<base::ProducerId>> GapFill::give_up(base::Offset until,
         {.commit = false, .coordinator_epoch = std::max(open.coordinator_epoch, -1)}, id,
         open.producer_epoch, timestamp_, end_, epoch_at_end()));
   }
-  append_empty(std::min(until, gap_.from + kFilledOffsetsMax));
+  append_empty(std::min(until, gap_.from + kFilledOffsetsMax), true);
   RETURN_IF_ERROR(commit());
   return aborted;
 }
 
 // Each leader epoch gets a batch, so that a copy of the log knows where it begins.
-void GapFill::append_empty(base::Offset until) {
+void GapFill::append_empty(base::Offset until, bool is_lost) {
   while (end_ < until) {
     const auto next = std::ranges::upper_bound(epochs_.entries(), end_, {}, &EpochStart::start);
     const base::Offset end = next == epochs_.entries().end() ? until : std::min(until, next->start);
-    append(record::build_empty_batch({.base_offset = end_, .leader_epoch = epoch_at_end()},
-                                     static_cast<std::int32_t>(end - end_ - 1), timestamp_));
+    const auto build = is_lost ? record::build_gap_batch : record::build_empty_batch;
+    append(build({.base_offset = end_, .leader_epoch = epoch_at_end()},
+                 static_cast<std::int32_t>(end - end_ - 1), timestamp_));
   }
 }
 

@@ -41,7 +41,7 @@ class GapFill {
   io::IoResult<bool> add_batches(const ReplicaRead& read);
   io::IoResult<void> check(const record::BatchView& batch, base::Offset high_watermark) const;
   void append(base::BytesView bytes);
-  void append_empty(base::Offset until);
+  void append_empty(base::Offset until, bool is_lost);
   io::IoResult<void> write_buffer();
   io::IoResult<void> index_later_aborts();
   io::IoResult<void> swap_in();

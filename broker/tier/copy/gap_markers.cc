@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "common/base/return_if_error.h"
-#include "common/record/builder.h"
 #include "common/record/control.h"
+#include "common/record/gap_batch.h"
 
 namespace broker::tier {
 namespace {
@@ -63,21 +63,22 @@ bool has_later_leader(const RemoteSegment& last, const MarkerQuery& query) {
 }
 
 // Every transaction that has ended in the gap has an offset there. Others may be among `lost`, so
-// the aborts get the offsets first.
+// the aborts get the offsets first. An empty batch precedes the markers if there is room, so that a
+// mirror that ends right before them can tell that they are not the original ones.
 void encode_markers(const MarkerQuery& query, std::vector<LostMarker> lost, GapMarkers& out) {
   std::ranges::sort(lost, {}, [](const LostMarker& each) {
     return std::pair(each.commits, each.producer.producer_id.value());
   });
   RemoteSegment& segment = out.segment;
   segment.end = query.gap.end;
-  segment.start =
-      segment.end - std::clamp<std::int64_t>(std::ssize(lost), 1, segment.end - query.gap.start);
+  segment.start = std::max(query.gap.start, segment.end - (std::ssize(lost) + 1));
   const EpochCache epochs = epochs_below(query.epochs, segment.end);
   base::Offset at = segment.start;
   const auto epoch = [&] { return epochs.epoch_at(at).value_or(base::LeaderEpoch(0)); };
-  if (lost.empty()) {
-    out.log = base::as_text(record::build_empty_batch({.base_offset = at, .leader_epoch = epoch()},
-                                                      0, segment.max_timestamp));
+  if (segment.end - at > std::ssize(lost)) {
+    out.log = base::as_text(record::build_gap_batch({.base_offset = at, .leader_epoch = epoch()}, 0,
+                                                    segment.max_timestamp));
+    at = at + 1;
   }
   base::Bytes aborted;
   for (const auto& [open, commits] : lost) {
@@ -143,8 +144,8 @@ io::Task<CopyResult<GapMarkers>> build_gap_markers(PartitionObjects* objects, Ma
 bool may_fill_gap(const RemoteSegment& segment) {
   const std::uint64_t marker_size =
       record::build_end_txn_marker({}, base::ProducerId(0), base::ProducerEpoch(0), 0).size();
-  return segment.size == record::kHeaderSize ||
-         segment.size == marker_size * static_cast<std::uint64_t>(segment.end - segment.start);
+  const std::uint64_t size = marker_size * static_cast<std::uint64_t>(segment.end - segment.start);
+  return segment.size == size || segment.size + marker_size == size + record::kHeaderSize;
 }
 
 }  // namespace broker::tier

@@ -3,6 +3,7 @@
 
 #include "broker/tier/copy/test_copiers.h"
 #include "common/record/control.h"
+#include "common/record/gap_batch.h"
 
 namespace broker::tier {
 namespace {
@@ -26,10 +27,10 @@ class LostMarkers : public broker::test::Copying {
     write(record::build_end_txn_marker({.commit = commits}, base::ProducerId(producer),
                                        base::ProducerEpoch(0), 1000));
   }
-  broker::test::TestCopier& lose_markers() {
+  broker::test::TestCopier& lose_markers(std::initializer_list<int> segments = {2, 3}) {
     auto& copier = copy_first(7);
     free_copied(leader());
-    for (const int offset : {2, 3})
+    for (const int offset : segments)
       bucket.objects.erase(keys.log(*copier.copier.manifest()->find(base::Offset(offset))));
     copier.copier.want_audit();
     run(copier);
@@ -40,8 +41,12 @@ class LostMarkers : public broker::test::Copying {
     const std::string key = keys.log(*copier.copier.manifest()->find(base::Offset(offset)));
     record::BatchReader reader(base::as_bytes(bucket.objects.at(key).bytes));
     while (const auto batch = reader.next()) {
-      markers += std::to_string(batch->base_offset().value()) +
-                 (record::parse_end_txn_marker(*batch).value().commit ? " commits " : " aborts ") +
+      markers += std::to_string(batch->base_offset().value());
+      if (record::is_gap_batch(*batch)) {
+        markers += " is lost; ";
+        continue;
+      }
+      markers += (record::parse_end_txn_marker(*batch).value().commit ? " commits " : " aborts ") +
                  std::to_string(batch->producer_id().value()) + "; ";
     }
     return markers;
@@ -78,7 +83,7 @@ TEST_F(LostMarkers, ReturnAtTheEndOfTheGap) {
   EXPECT_EQ(copier.copier.manifest()->end, base::Offset(2));
   run(copier);
 
-  EXPECT_EQ(markers_at(copier, 7), "6 aborts 1; 7 commits 2; ");
+  EXPECT_EQ(markers_at(copier, 7), "5 is lost; 6 aborts 1; 7 commits 2; ");
 }
 
 // Goal: the same holds for segments that were copied, went missing and are given up.
@@ -90,7 +95,7 @@ TEST_F(LostMarkers, TakeThePlaceOfMissingSegments) {
   ASSERT_EQ(open_losses(), "gap: t-0, offsets 2 to 4");
   losses.front().is_acknowledged = true;
   run(copier);
-  EXPECT_EQ(markers_at(copier, 4), "3 aborts 1; 4 commits 2; ");
+  EXPECT_EQ(markers_at(copier, 4), "2 is lost; 3 aborts 1; 4 commits 2; ");
   EXPECT_EQ(open_losses(), "");
 }
 
@@ -115,7 +120,7 @@ TEST_F(LostMarkers, TheAbortOfARestoreIsReported) {
 TEST_F(LostMarkers, AGapSaysThatRecordsWithoutIndexesStillExist) {
   for (const int producer : {1, 2}) begin(producer);
   for (const int producer : {1, 2}) end(producer, false);
-  auto& copier = lose_markers();
+  auto& copier = lose_markers({2, 3, 5});
   losses.at(0).is_acknowledged = true;
   run(copier);
   bucket.objects.erase(keys.indexes(*copier.copier.manifest()->find(base::Offset(1))));

@@ -1,0 +1,27 @@
+// A broker writes an empty batch in the place of records that are lost. Compaction leaves empty
+// batches too, so this one has a base timestamp that no other has. A mirror recognizes it by that.
+#pragma once
+
+#include <cstdint>
+
+#include "common/base/bytes.h"
+#include "common/record/batch_view.h"
+#include "common/record/builder.h"
+
+namespace record {
+
+inline constexpr base::WallMs kGapTimestamp = -2;
+
+inline base::Bytes build_gap_batch(const BatchOptions& options, std::int32_t last_offset_delta,
+                                   base::WallMs max_timestamp) {
+  base::Bytes batch = build_empty_batch(options, last_offset_delta, max_timestamp);
+  base::store_be(batch.data() + Layout::kBaseTimestamp, kGapTimestamp);
+  set_max_timestamp(batch, options.timestamp_type, max_timestamp);  // It updates the checksum.
+  return batch;
+}
+
+inline bool is_gap_batch(const BatchView& batch) {
+  return batch.count() == 0 && batch.base_timestamp() == kGapTimestamp;
+}
+
+}  // namespace record
