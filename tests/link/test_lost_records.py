@@ -11,11 +11,12 @@ from harness.checks import check, equal
 from harness.link import TIMEOUT, Sites, offsets
 from harness.process import start_together
 from harness.suite import Suite
-from link.clients import READING, Reader, check_exactly_once, commit, committed, read_all, write
+from link.clients import QUICK, READING, Reader, check_exactly_once, commit, committed, read_all, write
 from link.steps import await_caught_up, create_topic, mirror_all, run_tests, two_nodes
 from link.test_retention import losses
 
-ONE_BROKER = {"offsets.topic.replication.factor": 1}
+ONE_BROKER = {"offsets.topic.replication.factor": 1, "transaction.state.log.replication.factor": 1,
+              "transaction.state.log.min.isr": 1}
 
 
 def lost_ranges(sites: Sites, bootstrap: str) -> list[tuple[int, int]]:
@@ -115,6 +116,36 @@ def stop_within_a_gap(sites: Sites, is_acknowledged: bool = False) -> None:
     equal((10, 14) in lost_ranges(sites, b), not is_acknowledged, "whether the mirror reports the gap")
     equal([record.offset for record in read_all(b, ["t"])], [*range(10), *range(14, 20)], "the mirror's records")
     equal(committed(b, "local", "t")[0][0], 0, "the offset of a group that had read the dropped records")
+
+
+def stop_between_the_epochs_of_a_gap(sites: Sites) -> None:
+    """The source loses a transaction's abort marker. Its producer's next marker must not commit it in the mirror."""
+    east, west, link = mirrored_segments(sites)
+    a, b = east.bootstrap, west.bootstrap
+    producer = Producer({"bootstrap.servers": a, "transactional.id": "aborts", "transaction.timeout.ms": 600_000,
+                         **QUICK})
+    producer.list_topics("t", TIMEOUT)
+    producer.init_transactions(TIMEOUT)
+    producer.begin_transaction()
+    producer.produce("t", "x" * 400)
+    equal(producer.flush(TIMEOUT), 0, "the records without an answer")
+    link.until("the mirror has the open transaction", lambda: offsets(b, "t")[0][1] == 11)
+    link.run("pause")
+    east.brokers[0].restart()
+    producer.abort_transaction(TIMEOUT)
+    producer.begin_transaction()
+    producer.produce("t", "y" * 800)
+    producer.commit_transaction(TIMEOUT)
+    lose_segments(east.brokers[0], [10])
+    east.brokers[0].start()
+    link.until("the source's loss", lambda: lost_ranges(sites, a) == [(10, 12)])
+    sites.commands(a).run("loss", "acknowledge", "--all")
+    link.run("resume")
+    link.until("the mirror stops", lambda: lost_ranges(sites, b) == [(11, None)])
+    equal([record.offset for record in read_all(b, ["t"])], list(range(10)), "the committed records")
+    link.run("resync", "--yes")
+    link.await_same_logs(a, ["t"])
+    equal([record.offset for record in read_all(b, ["t"])], [*range(10), 12], "the records after the resync")
 
 
 def move_a_group_that_is_among_lost_records(sites: Sites) -> None:
@@ -217,6 +248,7 @@ def run_lost_records(suite: Suite, sites: Sites) -> None:
         "lost records: a mirror reports the gap that it copies": report_a_gap_that_was_never_copied,
         "lost records: a mirror that has a part of a gap stops": stop_within_a_gap,
         "lost records: the same after an acknowledgement": functools.partial(stop_within_a_gap, is_acknowledged=True),
+        "lost records: the same between two leader epochs": stop_between_the_epochs_of_a_gap,
         "lost records: a group among them goes on after its move": move_a_group_that_is_among_lost_records,
         "lost records: the way back reports and keeps them": keep_on_the_way_back,
         "lost records: a group that is added to a paused link skips none": add_group_while_paused,

@@ -7,6 +7,7 @@
 #include "broker/link/core/limits.h"
 #include "common/base/mutant.h"
 #include "common/record/batch_view.h"
+#include "common/record/gap_batch.h"
 
 namespace broker {
 
@@ -128,6 +129,23 @@ std::optional<bool> batches_differ(base::BytesView ours, base::BytesView theirs,
     if (there.offset() == here.offset()) differ = !here.has_same_record(there);
   }
   return differ;
+}
+
+bool continues_in_gap(base::BytesView ours, base::BytesView theirs, base::BytesView next,
+                      base::Offset offset) {
+  const auto batch_at = [](base::BytesView records, base::Offset at) {
+    const auto batch = record::BatchView::parse(records);
+    const bool has_it = batch && batch->base_offset() <= at && at <= batch->last_offset();
+    return has_it ? std::optional(*batch) : std::nullopt;
+  };
+  const auto own = batch_at(ours, offset);
+  const auto other = batch_at(theirs, offset);
+  const auto following = batch_at(next, offset + 1);
+  if (!own || record::is_gap_batch(*own) || !following) return false;
+  // Compaction may have removed the gap's first batch, and a gap in a bucket has only its last.
+  if (!other) return record::is_gap_batch(*following);
+  return record::is_gap_batch(*other) &&
+         (record::is_gap_batch(*following) || following->is_control());
 }
 
 base::Offset LastBatchSearch::next_offset() const {

@@ -98,6 +98,11 @@ base::BytesView batches_below(base::BytesView records, base::Offset end);
 // unless both are intact and contain `offset`, or if nothing is left that could tell them apart.
 std::optional<bool> batches_differ(base::BytesView ours, base::BytesView theirs,
                                    base::Offset offset);
+// Returns whether the source has lost the mirror's batch at `offset` and also what has followed it,
+// which may be the marker of an open transaction. `theirs` and `next` are what the source returns
+// for that offset and for the one after it.
+bool continues_in_gap(base::BytesView ours, base::BytesView theirs, base::BytesView next,
+                      base::Offset offset);
 
 // Finds the last batch of a compacted log that overlaps a range. The first fetch shows whether
 // there is any. The others go back from the end in growing steps, and then bisect.

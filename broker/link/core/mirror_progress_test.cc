@@ -8,6 +8,8 @@
 
 #include "broker/link/core/limits.h"
 #include "common/record/builder.h"
+#include "common/record/control.h"
+#include "common/record/gap_batch.h"
 
 namespace broker {
 namespace {
@@ -168,6 +170,35 @@ TEST(BatchesDiffer, ComparesWhatCompactionHasLeft) {
     EXPECT_EQ(batches_differ(ours, ours, base::Offset(offset)), std::nullopt);
   ours.back() ^= std::byte{1};
   EXPECT_EQ(batches_differ(ours, batch(2, {0, 1}), at), std::nullopt);
+}
+
+// Method: the mirror's last batch has the offset 4.
+TEST(ContinuesInGap, NeedsALossOnBothSidesOfTheMirrorsEnd) {
+  const auto data = [](int offset) {
+    record::BatchBuilder builder({.base_offset = base::Offset(offset)});
+    builder.add(0, std::nullopt, std::nullopt);
+    return builder.build();
+  };
+  const auto gap = [](int start, int end) {
+    return record::build_gap_batch({.base_offset = base::Offset(start)}, end - start - 1, 0);
+  };
+  const auto compacted = [](int offset) {
+    return record::build_empty_batch({.base_offset = base::Offset(offset)}, 0, 0);
+  };
+  const base::Offset last(4);
+  const base::Bytes marker =
+      record::build_end_txn_marker({}, base::ProducerId(1), base::ProducerEpoch(0), 0, last + 1);
+  EXPECT_TRUE(record::BatchView::parse(gap(3, 5))->crc_ok());
+  EXPECT_TRUE(continues_in_gap(data(4), gap(3, 5), gap(5, 7), last));
+  EXPECT_TRUE(continues_in_gap(data(4), gap(3, 7), gap(3, 7), last));
+  EXPECT_TRUE(continues_in_gap(data(4), gap(5, 7), gap(5, 7), last));
+  EXPECT_TRUE(continues_in_gap(data(4), gap(4, 5), marker, last));
+  EXPECT_FALSE(continues_in_gap(data(4), data(4), gap(5, 7), last));
+  EXPECT_FALSE(continues_in_gap(data(4), gap(3, 5), data(5), last));
+  EXPECT_FALSE(continues_in_gap(data(4), gap(3, 5), gap(3, 5), last));
+  EXPECT_FALSE(continues_in_gap(gap(3, 5), gap(3, 5), gap(5, 7), last));
+  EXPECT_FALSE(continues_in_gap(data(4), compacted(4), compacted(5), last));
+  EXPECT_FALSE(continues_in_gap(data(4), marker, marker, last));
 }
 
 // Method: the log starts at offset 3, has every batch up to `last`, and the next one at 1000.

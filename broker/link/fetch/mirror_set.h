@@ -235,7 +235,7 @@ class MirrorSet {
   // It has no value if a batch is gone. A batch that cannot be read gives a storage error.
   using Difference = client::Try<std::optional<bool>>;
   io::Task<Difference> differs_before(Asked asked, base::Offset end);
-  io::Task<Difference> differs_at(Asked asked, base::Offset offset);
+  io::Task<Difference> differs_at(Asked asked, base::Offset offset, bool is_last);
   io::Task<client::Try<CheckAnswer>> fetch_batch(Asked asked, base::Offset offset, bool compacts);
 
   Node& node_;

@@ -4,6 +4,8 @@
 #include "broker/link/fetch/mirror_set.h"
 #include "broker/tier/read/remote_reader.h"
 #include "common/admin/requests.h"
+#include "common/base/mutant.h"
+#include "common/record/gap_batch.h"
 
 namespace broker {
 namespace {
@@ -44,7 +46,7 @@ std::unexpected<client::Error> unreadable_batch(std::string why) {
 // cannot show that there is none, because it may be older than the source's snapshot.
 io::Task<MirrorSet::Difference> MirrorSet::differs_before(Asked asked, base::Offset end) {
   end = end - 1;
-  Difference differs = co_await differs_at(asked, end);
+  Difference differs = co_await differs_at(asked, end, true);
   if (!differs || differs->has_value()) co_return differs;
   for (int round = 0; round < kComparedBatchesMax && differs && !differs->has_value(); ++round) {
     const auto at = find(asked.key, asked.turn);
@@ -59,13 +61,14 @@ io::Task<MirrorSet::Difference> MirrorSet::differs_before(Asked asked, base::Off
     }
     const auto found = search.found();
     if (!found) break;
-    differs = co_await differs_at(asked, found->end - 1);
+    differs = co_await differs_at(asked, found->end - 1, false);
     end = found->start;
   }
   co_return differs && *differs == false ? Difference() : differs;
 }
 
-io::Task<MirrorSet::Difference> MirrorSet::differs_at(Asked asked, base::Offset offset) {
+io::Task<MirrorSet::Difference> MirrorSet::differs_at(Asked asked, base::Offset offset,
+                                                      bool is_last) {
   const auto at = find(asked.key, asked.turn);
   if (at == items_.end()) co_return std::nullopt;
   const auto partition = at->second.partition;
@@ -84,10 +87,21 @@ io::Task<MirrorSet::Difference> MirrorSet::differs_at(Asked asked, base::Offset 
   if (ours->bytes.length == 0) co_return std::nullopt;
   const auto theirs = co_await fetch_batch(asked, offset, partition->config()->compacts);
   if (!theirs) co_return std::unexpected(theirs.error());
-  auto compare = [bytes = ours->bytes, answer = *theirs, offset]() -> Difference {
+  auto next = theirs;
+  const auto first = record::BatchView::parse((*theirs)->records.bytes);
+  if (is_last && first && record::is_gap_batch(*first) && first->last_offset() == offset &&
+      (*theirs)->high_watermark > first->next_offset().value()) {
+    next = co_await fetch_batch(asked, offset + 1, partition->config()->compacts);
+    if (!next) co_return std::unexpected(next.error());
+  }
+  auto compare = [bytes = ours->bytes, answer = *theirs, following = *next, offset,
+                  is_last]() -> Difference {
     base::Bytes batch(bytes.length);
     const auto done = bytes.file->read_at(batch, bytes.position);
     if (!done) return unreadable_batch(done.error().what);
+    if (is_last && !MUTANT("link-passes-the-rest-of-a-gap") &&
+        continues_in_gap(batch, answer->records.bytes, following->records.bytes, offset))
+      return true;
     return batches_differ(batch, answer->records.bytes, offset);
   };
   co_return co_await io::run_blocking(home(), std::move(compare));

@@ -183,8 +183,10 @@ void MirrorSet::resolve_losses(Items::iterator at) {
 void MirrorSet::on_reused_epoch(Items::iterator at) {
   constexpr const char* kMessage =
       "The source has lost records that the mirror has, and its leader epochs do not show which, "
-      "as after a restore of its disks. Run `moldau link resync` to drop all records here and copy "
-      "the source's again, or `moldau link failover` to keep them.";
+      "as after a restore of its disks or the loss of a segment. The mirror may have the only "
+      "copy. "
+      "Run `moldau link resync` to drop all records here and copy the source's again, or `moldau "
+      "link failover` to keep them.";
   Item& item = at->second;
   item.is_epoch_reused = true;
   enter(at, Phase::kWaiting);  // The stored loss must name the log's final end.

@@ -247,6 +247,7 @@ constexpr Defect kDefects[] = {
     {"link-resets-repeating-consumers", 1, sim::run_moved_groups},
     {"link-resets-unknown-consumers", 14, sim::run_moved_groups},
     {"link-ignores-source-losses", 1, sim::run_lost_source},
+    {"link-passes-the-rest-of-a-gap", 16, sim::run_lost_source},
     {"link-resets-at-lost-records", 2, sim::run_lost_source},
     {"transport-trusts-the-bucket", 27, sim::run_bucket_replication},
     {"transport-delays-other-markers", 2, sim::run_bucket_bypass},

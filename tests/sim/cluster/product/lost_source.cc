@@ -43,6 +43,11 @@ class LostSource {
     run_.await("the link is not paused",
                [this] { return link_.set_paused(true) ? "" : "it runs"; });
     run_.world.run_for(std::chrono::seconds(2));
+    // The source fills a gap with one batch for each leader epoch.
+    if (run_.random.chance(1, 2)) {
+      stop_source();
+      for (const auto& broker : source_.cluster.brokers) broker->start();
+    }
     write(kRecordCount - copied_);
     lose_segments();
     if (run_.world.failed()) return;
@@ -79,16 +84,20 @@ class LostSource {
       run_.insist(source_, "write", [this](Client&) { return write_one(); });
   }
 
-  void lose_segments() {
-    const std::string partition = std::string(kOrders) + "-0";
-    const auto first = static_cast<std::size_t>(run_.random.between(0, 2));
-    const auto end = first + static_cast<std::size_t>(run_.random.between(1, 2));
-    run_.world.run_for(std::chrono::seconds(2));
+  void stop_source() {
     for (const auto& broker : source_.cluster.brokers) broker->stop();
     run_.await("the source does not stop", [this] {
       return std::ranges::any_of(source_.cluster.brokers, &BrokerMachine::up) ? "a broker runs"
                                                                               : "";
     });
+  }
+
+  void lose_segments() {
+    const std::string partition = std::string(kOrders) + "-0";
+    const auto first = static_cast<std::size_t>(run_.random.between(0, 2));
+    const auto end = first + static_cast<std::size_t>(run_.random.between(1, 2));
+    run_.world.run_for(std::chrono::seconds(2));
+    stop_source();
     for (const auto& broker : source_.cluster.brokers) {
       const std::vector<std::string> segments = segments_of(broker->disk, partition);
       for (std::size_t at = first; at < end && at + 1 < segments.size(); ++at) {
@@ -136,6 +145,7 @@ class LostSource {
       if (!absent.up()) absent.start();
       return target_.cluster.fully_replicated(kOrders) ? "" : "it is out of sync";
     });
+    if (has_some && !is_resynced_) run_.facts.wrong("the mirror has passed the rest of a gap");
     if (start_ < copied_ && !is_resynced_ && mirror_.start_offset() > start_)
       run_.facts.wrong("the mirror has deleted the last copy of records");
     const auto names_gap = [this](const meta::Loss* loss) {
