@@ -316,6 +316,11 @@ int main(int argc, char** argv) {
       only = argv[i];
     }
   }
+  if (!only.empty() &&
+      std::ranges::none_of(kDefects, [&](const Defect& each) { return only == each.name; })) {
+    std::printf("No defect has the name %s.\n", std::string(only).c_str());
+    return 2;
+  }
   // Each core has a process, which tries an equal part of the defects.
   const auto parts = static_cast<std::size_t>(std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN)));
   for (std::size_t part = 0; part < parts; ++part) {
