@@ -156,11 +156,12 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
     const auto passed = passed_loss({lost.from, lost.until}, answer.fetch_offset, own.records);
     if (passed && !options_.record_loss(*passed)) return stop_for({.kind = Kind::kPassesLoss});
   }
-  const auto completed = tail ? tail->with_markers(own.records, answer.fetch_offset) : std::nullopt;
-  if (completed) own.records = *completed;
+  // The check's markers take precedence, but only this reports a transaction that the source has
+  // lost.
   const auto ended = pass_gap(own);
   if (!ended) return stop_for(ended.error());
-  if (!ended->empty()) own.records = *ended;
+  const auto completed = tail ? tail->with_markers(own.records, answer.fetch_offset) : std::nullopt;
+  if (completed || !ended->empty()) own.records = completed ? *completed : *ended;
   source_start_.store(answer.log_start.value());
   own.log_start = std::min(answer.log_start, options_.start_max);
   own.leader_epoch = options_.leader_epoch;

@@ -36,17 +36,19 @@ io::Task<client::Try<SourceGap::Marker>> MirrorSet::find_marker(
   const base::Offset from = std::max(transaction.first_offset, gap->source_start);
   // This hides only records that the source has deleted.
   if (from >= gap->start) co_return kAbort;
+  const auto before = co_await read_committed(asked, from);
+  CO_RETURN_IF_ERROR(before);
+  const base::Offset first = record::BatchView::parse((*before)->records.bytes)->base_offset();
+  // The abort of its producer's earlier transaction may have moved behind one that is lost.
+  const std::int64_t earliest = first < gap->start ? 0 : transaction.first_offset.value();
   const auto is_aborted_in = [&](const CheckAnswer& answer) {
     return answer->aborted_transactions &&
            std::ranges::any_of(*answer->aborted_transactions, [&](const auto& each) {
              return each.producer_id == transaction.producer_id.value() &&
-                    each.first_offset <= from.value();
+                    each.first_offset >= earliest && each.first_offset <= from.value();
            });
   };
-  const auto before = co_await read_committed(asked, from);
-  CO_RETURN_IF_ERROR(before);
   if (!is_aborted_in(*before)) {
-    const base::Offset first = record::BatchView::parse((*before)->records.bytes)->base_offset();
     if (first <= from) co_return kCommit;
     // The check for missed tombstones decides about a transaction that compaction has removed.
     if (first < gap->start) co_return kNone;
