@@ -37,9 +37,10 @@ void MirrorSet::on_compacted(Items::iterator at) {
 
 void MirrorSet::halt_for_tombstones(Items::iterator at, const std::string& why) {
   halt(at, proto::MirrorPartitionStatus::MISSED_TOMBSTONES,
-       "The mirror was behind while the source compacted its log. " + why +
+       "The mirror was behind while the source compacted its log or lost records. " + why +
            " Run `moldau link resync` to copy the partition again. If a copy takes longer than "
-           "delete.retention.ms, first raise that at the source.");
+           "delete.retention.ms, first raise that at the source. Lost records may exist only here, "
+           "and `moldau link failover` keeps them.");
 }
 
 void MirrorSet::tend_check(Items::iterator at) {
