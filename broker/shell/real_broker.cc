@@ -250,6 +250,7 @@ std::expected<void, std::string> RealBroker::close() {
   pool_.stop();
   // The callbacks of unfinished requests are destroyed here, when no reactor uses what they hold.
   if (object_store_) object_store_->stop();
+  pool_.stop();  // The store may have posted others meanwhile.
   for (const LogDirectory* directory : online_at_stop_) {
     if (const auto failure = directory->failure()) {
       return std::unexpected("the log directory " + directory->path() +

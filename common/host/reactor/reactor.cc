@@ -40,6 +40,7 @@ bool Reactor::here() const { return core_->here(); }
 void Reactor::run() { core_->run(); }
 void Reactor::run_once() { core_->run_once(); }
 void Reactor::stop() { core_->stop(); }
+bool Reactor::drop_posted() { return core_->drop_posted(); }
 
 io::IoResult<io::Address> Reactor::listen(const io::Address& address, Accept accept) {
   return listen(address, Distribute([this, accept = std::move(accept)](int socket) {

@@ -89,6 +89,8 @@ class Reactor final : public io::Executor, public io::Net {
   // every connection.
   void run();
   void stop();
+  // Destroys the work that was posted after run() had ended, and returns whether there was any.
+  bool drop_posted();
   // Waits for something to do and runs one turn, for a thread that has other work between turns. A
   // signal ends the wait. The thread counts as the reactor's until it has called stop() and run().
   void run_once();

@@ -50,6 +50,13 @@ const ReactorCore* ReactorCore::of_this_thread() { return current; }
 
 bool ReactorCore::here() const { return current == this; }
 
+bool ReactorCore::drop_posted() {
+  decltype(posted_) dropped;  // It is destroyed without the lock, because that may post more.
+  const base::Lock lock(posted_mutex_);
+  dropped.swap(posted_);
+  return !dropped.empty();
+}
+
 void ReactorCore::post(io::Executor::Work work) {
   {
     const base::Lock lock(posted_mutex_);

@@ -42,6 +42,7 @@ class ReactorCore {
   static const ReactorCore* of_this_thread();  // null on other threads
   bool here() const;
   void stop();
+  bool drop_posted();
   void adopt(Descriptor socket, io::Net::Accept accept);
 
   // For sources. Watching a descriptor with no events keeps it for a later change.

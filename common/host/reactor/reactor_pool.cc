@@ -53,6 +53,8 @@ void ReactorPool::stop() {
   for (auto& thread : threads_) thread.join();
   threads_.clear();
   blocking_.stop();
+  // Such work may own things that must not outlive the node, which is destroyed before its pool.
+  while (std::ranges::any_of(reactors_, &Reactor::drop_posted)) continue;
 }
 
 io::IoResult<io::Address> ReactorPool::listen(

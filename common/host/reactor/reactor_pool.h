@@ -31,6 +31,7 @@ class ReactorPool {
   // Starts the threads. Set the reactors up before.
   void start();
   // Ends and joins all; connections are closed by their reactors. Any thread but a reactor's.
+  // It destroys the work that has been posted too late to run, and may be called again.
   void stop();
 
   // `accept_on(i)` is asked once per reactor and then called on that reactor only. Before start().

@@ -273,6 +273,30 @@ TEST(ReactorPool, MayPinItsReactors) {
   }
 }
 
+// Goal: nothing that unfinished work owns outlives stop(). Method: blocking work that ends only
+// after its reactor has closed a connection, which that does last.
+TEST(ReactorPool, StopDestroysTheWorkThatComesTooLate) {
+  ReactorPool pool({.reactors = 1});
+  const auto address = pool.listen({"127.0.0.1", 0}, [&](std::size_t) { return frames(echo); });
+  pool.start();
+  SocketClient client(*address);
+  client.send(frame("x"));
+  EXPECT_EQ(client.receive(5), frame("x"));
+  const auto owned = std::make_shared<int>();
+  std::latch begun(1);
+  const auto work = [&] {
+    begun.count_down();
+    (void)client.receive(1);
+  };
+  pool[0].blocking(work, [owned] {});
+  begun.wait();
+  pool.stop();
+  EXPECT_EQ(owned.use_count(), 1);
+  pool[0].post([owned] {});
+  pool.stop();
+  EXPECT_EQ(owned.use_count(), 1);
+}
+
 // Goal: work is done though the system gives no thread. Method: stacks larger than any address
 // space.
 TEST(BlockingPool, WorksWithoutThreads) {
