@@ -228,38 +228,6 @@ def marker_is_missing(sites: TieredSites) -> None:
     until_equal("the gaps of a deleted topic", link.TIMEOUT, lambda: gaps(commands), [])
 
 
-def mirror_has_a_lost_transaction(sites: TieredSites, restarts: bool = False) -> None:
-    """The source loses the transaction's record too, while the mirror waits for its marker."""
-    minio = sites.start_minio()
-    node, commands = start(sites, minio)
-    fill(sites, node, 0, 10)
-    writer = RawTransactions(RawTopic(node, "orders"), "writer")
-    writer.write("unwanted", int(time.time() * 1000))
-    until("the segment is closed", link.TIMEOUT, Path(node.partition_folder("orders", 0), f"{11:020}.snapshot").exists)
-    writer.end(commits=False)
-    await_remote(writer.topic)
-    _, record, marker = keys_of(minio, ".log")
-    writer.write("10", int(time.time() * 1000))
-    writer.end(commits=True)
-    await_remote(writer.topic)
-    minio.delete(marker)
-    mirror = sites.new_moldau()
-    mirror.start()
-    sites.link(mirror.bootstrap, "copying").run("create", "--source", node.bootstrap, "--topics", "orders")
-    until("the mirror has the record", link.TIMEOUT, lambda: link.offsets(mirror.bootstrap, "orders") == [(0, 11)],
-          retry_on=(Failed,))
-    if restarts:  # The mirror then checks whether compaction has caused the gap.
-        mirror.stop()
-    minio.delete(record)
-    until_equal("the gap's start", link.TIMEOUT, lambda: [gap["start_offset"] for gap in gaps(commands)], [10])
-    give_up(commands, gaps(commands)[0])
-    if restarts:
-        mirror.start()
-    at_mirror = sites.commands(mirror.bootstrap)
-    until_equal("the mirror's records", link.TIMEOUT, lambda: consume(at_mirror, "orders"), lines(0, 11))
-    until("the mirror reports the abort", link.TIMEOUT, lambda: reported(at_mirror, kind="aborted", start_offset=10))
-
-
 def abort_of_a_restore_is_missing(sites: TieredSites) -> None:
     minio = sites.start_minio()
     node, commands = start(sites, minio)
@@ -342,9 +310,6 @@ def most_folders_are_missing(sites: TieredSites) -> None:
 
 def run_gaps(suite: Suite, sites: TieredSites) -> None:
     for name, test in (("a topic is restored across a missing marker", marker_is_missing),
-                       ("a mirror aborts what its source has lost", mirror_has_a_lost_transaction),
-                       ("a restarted mirror aborts what its source has lost",
-                        functools.partial(mirror_has_a_lost_transaction, restarts=True)),
                        ("the abort of a restore outlasts its marker", abort_of_a_restore_is_missing),
                        ("a restore that lacks most folders is refused", most_folders_are_missing),
                        ("a deleted topic's manifest is rebuilt", deleted_topic_is_rebuilt)):

@@ -6,10 +6,20 @@
 
 #include "common/record/batch_view.h"
 #include "common/record/control.h"
+#include "common/record/gap_batch.h"
 
 namespace broker {
 
-base::Bytes SourceGap::with_markers(base::BytesView records) const {
+std::optional<SourceGap> SourceGap::before(base::BytesView records, base::Offset from) {
+  record::BatchReader reader(records);
+  auto batch = reader.next();
+  if (batch && batch->base_offset() > from)
+    return SourceGap{.start = from, .end = batch->base_offset()};
+  while (batch && !record::is_gap_batch(*batch)) batch = reader.next();
+  return batch ? std::optional(SourceGap{.start = from, .end = from}) : std::nullopt;
+}
+
+std::optional<base::Bytes> SourceGap::with_markers(base::BytesView records) const {
   std::map<base::ProducerId, Marker> next_markers;
   record::BatchReader reader(records);
   while (const auto batch = reader.next()) {
@@ -25,8 +35,11 @@ base::Bytes SourceGap::with_markers(base::BytesView records) const {
   });
   // The gap has room for all that have ended in it, so those that certainly have come first.
   std::ranges::sort(ended, {}, [&](const Transaction& each) {
-    return std::tuple(each.marker, !next_markers.contains(each.producer_id), each.first_offset);
+    return std::tuple(each.marker, !next_markers.contains(each.producer_id), each.last_offset);
   });
+  if (std::ranges::count(ended, Marker::kUnknown, &Transaction::marker) > 0 ||
+      std::ranges::count(ended, Marker::kAbort, &Transaction::marker) > end - start)
+    return std::nullopt;
   const auto first = record::BatchView::parse(records);
   base::Bytes all;
   for (base::Offset at = start; const Transaction& each : ended) {

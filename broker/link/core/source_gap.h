@@ -1,7 +1,9 @@
 // A source that has lost segments may have lost the markers of transactions with them. A mirror
 // would end such a transaction with its producer's next marker, and could commit aborted records.
 // It therefore asks the source how each one has ended, and writes that marker into the gap. A fetch
-// returns the batches of one segment, so such a gap always precedes a response. This is pure.
+// returns the batches of one segment, so such a gap precedes a response, unless the source has
+// filled it and left no room. The mirror stops if the source cannot tell an outcome, or if an abort
+// does not fit. This is pure.
 #pragma once
 
 #include <cstdint>
@@ -15,11 +17,11 @@
 namespace broker {
 
 struct SourceGap {
-  enum class Marker : std::uint8_t { kAbort, kCommit, kNone };
+  enum class Marker : std::uint8_t { kAbort, kCommit, kNone, kUnknown };
   struct Transaction {
     base::ProducerId producer_id;
     base::ProducerEpoch producer_epoch;
-    base::Offset first_offset;
+    base::Offset last_offset;  // This is its last record in the mirror.
     // A transaction that commits behind the gap may get a marker too, and then has two parts.
     Marker marker = Marker::kNone;
   };
@@ -29,8 +31,12 @@ struct SourceGap {
   base::Offset end;
   std::vector<Transaction> open;
 
-  // Returns the batches, which begin at `end`, behind the markers that they lack.
-  base::Bytes with_markers(base::BytesView records) const;
+  // Returns the gap before the batches that were fetched at `from`. It has no offsets if the source
+  // has filled it.
+  static std::optional<SourceGap> before(base::BytesView records, base::Offset from);
+  // Returns the batches, which begin at `end`, behind the markers that they lack. Returns nothing
+  // if the mirror must stop.
+  std::optional<base::Bytes> with_markers(base::BytesView records) const;
 };
 
 // Returns the offsets of a loss at the source that the mirror passes with `records`, which it has

@@ -6,6 +6,7 @@
 
 #include "common/record/batch_view.h"
 #include "common/record/control.h"
+#include "common/record/gap_batch.h"
 
 namespace broker {
 namespace {
@@ -20,11 +21,12 @@ std::string markers_in_gap(std::int64_t start, const std::vector<GapMarker>& out
     gap.open.push_back(
         {base::ProducerId(number), base::ProducerEpoch(0), base::Offset(number), outcome});
   }
-  const base::Bytes all = gap.with_markers(
+  const auto all = gap.with_markers(
       record::build_end_txn_marker({.commit = false}, base::ProducerId(2), base::ProducerEpoch(0),
                                    1000, gap.end, base::LeaderEpoch(4)));
+  if (!all) return "stops";
   std::string text;
-  record::BatchReader reader(all);
+  record::BatchReader reader(*all);
   while (const auto batch = reader.next()) {
     EXPECT_EQ(batch->leader_epoch().value(), 4);
     text += std::to_string(batch->base_offset().value()) +
@@ -44,6 +46,27 @@ TEST(SourceGap, GivesItsOffsetsToTransactionsThatHaveCertainlyEnded) {
   using enum GapMarker;
   EXPECT_EQ(markers_in_gap(8, {kCommit, kCommit, kAbort}),
             "8 aborts 3; 9 commits 2; 10 aborts 2; ");
+}
+
+TEST(SourceGap, StopsTheMirrorIfAnOutcomeIsUnknownOrAnAbortDoesNotFit) {
+  using enum GapMarker;
+  EXPECT_EQ(markers_in_gap(5, {kCommit, kUnknown}), "stops");
+  EXPECT_EQ(markers_in_gap(9, {kAbort, kNone, kAbort}), "stops");
+  EXPECT_EQ(markers_in_gap(10, {kCommit, kAbort}), "10 aborts 2; ");
+}
+
+TEST(SourceGap, IsFoundBeforeTheBatchesAndAmongThem) {
+  const auto gap_at = [](std::int64_t from, base::BytesView records) {
+    const auto gap = SourceGap::before(records, base::Offset(from));
+    return gap ? std::to_string(gap->start.value()) + " to " + std::to_string(gap->end.value())
+               : "";
+  };
+  base::Bytes records = record::build_empty_batch({.base_offset = base::Offset(4)}, 0, 1000);
+  EXPECT_EQ(gap_at(2, records), "2 to 4");
+  EXPECT_EQ(gap_at(4, records), "");
+  const base::Bytes filling = record::build_gap_batch({.base_offset = base::Offset(5)}, 3, 1000);
+  records.insert(records.end(), filling.begin(), filling.end());
+  EXPECT_EQ(gap_at(4, records), "4 to 4");
 }
 
 TEST(SourceGap, ALossCountsOnceTheMirrorReachesIt) {

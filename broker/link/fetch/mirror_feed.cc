@@ -99,23 +99,24 @@ std::optional<Followed> MirrorFeed::check_branch(const LeaderAnswer& answer) {
 
 // A compacted log keeps the marker of every transaction of which it has a batch.
 std::expected<base::Bytes, FeedStop> MirrorFeed::pass_gap(const LeaderAnswer& answer) const {
-  const auto first = record::BatchView::parse(answer.records);
-  if (!first || first->base_offset() <= answer.fetch_offset ||
-      options_.partition->config()->compacts)
-    return {};
-  SourceGap gap{
-      .source_start = answer.log_start, .start = answer.fetch_offset, .end = first->base_offset()};
-  if (options_.gap && options_.gap->start == gap.start && options_.gap->end == gap.end)
-    return options_.gap->with_markers(answer.records);
+  auto gap = SourceGap::before(answer.records, answer.fetch_offset);
+  if (!gap || options_.partition->config()->compacts) return {};
+  if (options_.gap && options_.gap->start == gap->start && options_.gap->end == gap->end) {
+    auto completed = options_.gap->with_markers(answer.records);
+    if (!completed) return std::unexpected(FeedStop{.kind = FeedStop::Kind::kLostOpen});
+    return gap->start < gap->end ? std::move(*completed) : base::Bytes();
+  }
+  gap->source_start = answer.log_start;
   const auto is_read = options_.partition->try_log([&](const Log& log) {
-    for (const ProducerEntry* each : log.producers().with_open_transactions())
-      gap.open.push_back(
-          {each->producer_id, each->producer_epoch, *each->current_txn_first_offset});
+    for (const ProducerEntry* each : log.producers().with_open_transactions()) {
+      gap->open.push_back({each->producer_id, each->producer_epoch,
+                           std::max(*each->current_txn_first_offset, each->last_data_offset())});
+    }
     return true;
   });
   if (!is_read) return std::unexpected(FeedStop{.kind = FeedStop::Kind::kStale});
-  if (gap.open.empty() || MUTANT("link-passes-gap-without-markers")) return {};
-  return std::unexpected(FeedStop{.kind = FeedStop::Kind::kOpenAtGap, .gap = std::move(gap)});
+  if (gap->open.empty() || MUTANT("link-passes-gap-without-markers")) return {};
+  return std::unexpected(FeedStop{.kind = FeedStop::Kind::kOpenAtGap, .gap = std::move(*gap)});
 }
 
 Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
@@ -156,12 +157,11 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
     const auto passed = passed_loss({lost.from, lost.until}, answer.fetch_offset, own.records);
     if (passed && !options_.record_loss(*passed)) return stop_for({.kind = Kind::kPassesLoss});
   }
-  // The check's markers take precedence, but only this reports a transaction that the source has
-  // lost.
-  const auto ended = pass_gap(own);
-  if (!ended) return stop_for(ended.error());
-  const auto completed = tail ? tail->with_markers(own.records, answer.fetch_offset) : std::nullopt;
-  if (completed || !ended->empty()) own.records = completed ? *completed : *ended;
+  auto completed = pass_gap(own);
+  if (!completed) return stop_for(completed.error());
+  if (completed->empty() && tail)
+    *completed = tail->with_markers(own.records, answer.fetch_offset).value_or(base::Bytes());
+  if (!completed->empty()) own.records = *completed;
   source_start_.store(answer.log_start.value());
   own.log_start = std::min(answer.log_start, options_.start_max);
   own.leader_epoch = options_.leader_epoch;

@@ -24,6 +24,7 @@ struct FeedStop {
     kOutOfRange,
     kHasLastCopy,  // The source starts after the mirror's end, and has lost records that are here.
     kLostLast,     // The source has lost the last records here, and goes on after them.
+    kLostOpen,     // The source has lost records of an open transaction, and perhaps its marker.
     kPassesLoss,   // The source has lost records before they were copied, and that is not stored.
     kDiverged,     // The source's log differs from `diverging` on.
     kInsideBatch,  // The source's log starts inside the batch at `batch_start`.

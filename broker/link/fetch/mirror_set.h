@@ -100,6 +100,7 @@ class MirrorSet {
     // The batch before this offset was compared with the source's after the last interruption.
     std::optional<base::Offset> compared_end;
     bool is_epoch_reused = false;  // The source writes other records in an epoch of the mirror's.
+    bool has_lost_transaction = false;  // The source has, although the last batches may agree.
     int failed_comparisons_in_a_row = 0;
     std::int64_t skipped_count = 0;
     // These two are about the skips since the logs last agreed.

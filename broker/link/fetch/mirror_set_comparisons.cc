@@ -39,7 +39,7 @@ MirrorFeed::Comparison MirrorSet::comparison_for(Items::iterator at) {
   Item& item = at->second;
   const Partition::Bounds bounds = item.partition->bounds();
   if (bounds.start == bounds.end || MUTANT("link-trusts-reused-epochs")) {
-    item.is_epoch_reused = false;
+    item.is_epoch_reused = item.has_lost_transaction = false;
     return kNever;
   }
   if (item.is_epoch_reused) return kBeforeAgreeing;
@@ -68,7 +68,8 @@ io::Task<void> MirrorSet::compare_batch(Items::iterator at, base::Offset end) {
   step_soon();
   Item& item = at->second;
   const bool has_answered = differs || is_batch_withheld(differs.error());
-  if (has_answered && differs.value_or(std::nullopt).value_or(is_suspect))
+  if (item.has_lost_transaction ||
+      (has_answered && differs.value_or(std::nullopt).value_or(is_suspect)))
     co_return on_reused_epoch(at);
   if (!differs && !(has_answered && may_continue_unverified(at, end))) {
     std::string message =

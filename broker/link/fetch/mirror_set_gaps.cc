@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "broker/link/fetch/mirror_set.h"
-#include "broker/membership/loss_reports.h"
 #include "common/admin/requests.h"
+#include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
 
 namespace broker {
@@ -33,38 +33,24 @@ io::Task<void> MirrorSet::ask_about_gap(Asked asked, SourceGap gap) {
 io::Task<client::Try<SourceGap::Marker>> MirrorSet::find_marker(
     Asked asked, const SourceGap* gap, SourceGap::Transaction transaction) {
   using enum SourceGap::Marker;
-  const base::Offset from = std::max(transaction.first_offset, gap->source_start);
+  const base::Offset last = transaction.last_offset;
   // This hides only records that the source has deleted.
-  if (from >= gap->start) co_return kAbort;
-  const auto before = co_await read_committed(asked, from);
+  if (last < gap->source_start) co_return kAbort;
+  const auto before = co_await read_committed(asked, last);
   CO_RETURN_IF_ERROR(before);
-  const base::Offset first = record::BatchView::parse((*before)->records.bytes)->base_offset();
-  // The abort of its producer's earlier transaction may have moved behind one that is lost.
-  const std::int64_t earliest = first < gap->start ? 0 : transaction.first_offset.value();
+  // Without this batch, the source's markers may be those of the producer's other transactions.
+  const record::BatchView batch = *record::BatchView::parse((*before)->records.bytes);
+  if (batch.base_offset() > last || batch.producer_id() != transaction.producer_id ||
+      batch.is_control())
+    co_return MUTANT("link-guesses-a-lost-outcome") ? kCommit : kUnknown;
   const auto is_aborted_in = [&](const CheckAnswer& answer) {
     return answer->aborted_transactions &&
            std::ranges::any_of(*answer->aborted_transactions, [&](const auto& each) {
              return each.producer_id == transaction.producer_id.value() &&
-                    each.first_offset >= earliest && each.first_offset <= from.value();
+                    each.first_offset <= last.value();
            });
   };
-  if (!is_aborted_in(*before)) {
-    if (first <= from) co_return kCommit;
-    // The check for missed tombstones decides about a transaction that compaction has removed.
-    if (first < gap->start) co_return kNone;
-    const bool is_recorded = node_.loss_reports->record(
-        {.kind = meta::LossKind::kAborted,
-         .topic = asked.question.partition.first,
-         .topic_id = asked.key.topic_id,
-         .partition = asked.key.partition,
-         .start = from,
-         .end = gap->start,
-         .message =
-             "The mirror's source has lost a transaction among these records with its marker. "
-             "Its outcome is unknown, so it is aborted."});
-    if (is_recorded) co_return kAbort;
-    co_return std::unexpected(client::Error{.what = "the abort of one is not recorded yet"});
-  }
+  if (!is_aborted_in(*before)) co_return kCommit;
   const auto behind = co_await read_committed(asked, gap->end);
   CO_RETURN_IF_ERROR(behind);
   co_return is_aborted_in(*behind) ? kNone : kAbort;

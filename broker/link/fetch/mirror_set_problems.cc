@@ -36,6 +36,9 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
     case FeedStop::Kind::kLostLast:
     case FeedStop::Kind::kHasLastCopy:
       return on_source_loss(at, stop.kind);
+    case FeedStop::Kind::kLostOpen:
+      item.has_lost_transaction = true;
+      return on_reused_epoch(at);
     case FeedStop::Kind::kOutOfRange:
       enter(at, Phase::kRanging);
       item.needs_range = true;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "broker/partition/partition.h"
+#include "proto/link_methods.h"
 #include "proto/loss_methods.h"
 #include "tests/sim/cluster/share/txn_writer.h"
 #include "tests/sim/cluster/tier/tiered_cluster.h"
@@ -25,19 +26,17 @@ class TieredGaps : private TieredCluster {
     if (!write_transactions()) return;
     lose_segments();
     if (remedy_ == Remedy::kRecopied) await_recopy();
+    if (mirrors_early_) lose_what_the_mirror_has();
     RoamingReader& reader = start_reader(*this);
     if (remedy_ == Remedy::kGivenUp || remedy_ == Remedy::kPutBack) settle_gap();
     expect_other_records(reader);
 
-    mirror_.cluster.start();
-    create_link(mirror_, *this, false);
+    if (!mirrors_early_) start_mirror();
     world.run_for(std::chrono::milliseconds(random.below(2'000)));
     restart_leader(random.chance(1, 2) ? mirror_ : *this);
-    const bool has_caught_up = await("the mirror catching up", [this] {
-      BrokerMachine* leader = mirror_.leader_of(topic_);
-      return leader != nullptr && replica_on(*leader, topic_)->bounds().visible == manifest_.end;
-    });
-    if (has_caught_up) expect_other_records(start_reader(mirror_));
+    if (mirrors_early_) resync_if_stopped();
+    if (await("the mirror catching up", [this] { return mirror_ends_at(manifest_.end); }))
+      expect_other_records(start_reader(mirror_));
   }
 
  private:
@@ -66,7 +65,7 @@ class TieredGaps : private TieredCluster {
     for (const auto& broker : cluster.brokers) stop(*broker, false);
     world.run_for(std::chrono::seconds(1));
     const broker::tier::PartitionKeys keys(kBucketPrefix, topic_, manifest_.topic_id, 0);
-    const auto first = manifest_.tail.begin() + random.between(1, 2);
+    const auto first = manifest_.tail.begin() + (mirrors_early_ ? 2 : random.between(1, 2));
     const auto behind = first + random.between(1, 2);
     gap_start_ = first->start.value();
     gap_end_ = behind->start.value();
@@ -80,6 +79,47 @@ class TieredGaps : private TieredCluster {
     }
     start_all();
   }
+
+  void start_mirror() {
+    mirror_.cluster.start();
+    create_link(mirror_, *this, false);
+  }
+
+  bool mirror_ends_at(base::Offset end) {
+    BrokerMachine* leader = mirror_.leader_of(topic_);
+    return leader != nullptr && replica_on(*leader, topic_)->bounds().visible == end;
+  }
+
+  // The gap grows backwards while the mirror waits at it, perhaps with an open transaction.
+  void lose_what_the_mirror_has() {
+    start_mirror();
+    const broker::tier::RemoteSegment& last = manifest_.tail[1];
+    await("the mirror reaching the gap", [&] { return mirror_ends_at(last.end); });
+    for (const auto& broker : cluster.brokers) stop(*broker, false);
+    const broker::tier::PartitionKeys keys(kBucketPrefix, topic_, manifest_.topic_id, 0);
+    bucket.objects.erase(keys.log(last));
+    gap_start_ = last.start.value();
+    start_all();
+  }
+
+  void resync_if_stopped() {
+    const auto has_stopped = [this] {
+      return std::ranges::any_of(meta::losses_of(mirror_.image(), mirror_topic().id, 0),
+                                 &meta::Loss::stops_mirror);
+    };
+    await("the mirror stopping or catching up",
+          [&] { return has_stopped() || mirror_ends_at(manifest_.end); });
+    if (!has_stopped()) return;
+    proto::AlterMirrorsRequest request;
+    request.set_link("link");
+    request.set_action(proto::AlterMirrorsRequest::RESYNC);
+    request.add_topics(topic_);
+    call_until(mirror_, proto::methods::kAlterMirrors, request.SerializeAsString(),
+               [&, attempt = mirror_topic().mirror->attempt](const meta::Image& image) {
+                 return image.topic(topic_)->mirror->attempt != attempt;
+               });
+  }
+  const meta::Topic& mirror_topic() { return *mirror_.image().topic(topic_); }
 
   // The local retention ends while leaders change and cannot upload.
   void await_recopy() {
@@ -99,7 +139,10 @@ class TieredGaps : private TieredCluster {
   }
 
   void settle_gap() {
-    if (!await("the report of the gap", [this] { return !watch.image().losses().empty(); })) return;
+    const auto is_reported = [this] {
+      return end_of_losses(watch.image(), topic_, 0, gap_start_) > gap_start_;
+    };
+    if (!await("the report of the gap", is_reported)) return;
     expect(end_of_losses(watch.image(), topic_, 0, gap_start_) == gap_end_,
            "the gap has other offsets than the missing segments");
     restart_leader(*this);
@@ -154,6 +197,7 @@ class TieredGaps : private TieredCluster {
 
   const std::string topic_ = "holed";
   const Remedy remedy_ = static_cast<Remedy>(world.seed() % 4);
+  const bool mirrors_early_ = remedy_ == Remedy::kGivenUp && world.seed() % 8 > 3;
   OperatedCluster mirror_;
   std::unique_ptr<TxnWriter> writer_;
   std::list<BatchLedger> ledgers_;
