@@ -54,6 +54,7 @@ struct LeaderAnswer {
   bool moved_to_tier = false;              // The leader has the fetch offset only in the bucket.
   std::optional<CopyTerms> recopy;         // The follower must copy the log again on these terms.
   std::vector<Gap> lost;                   // A link's source has these unacknowledged losses.
+  std::vector<Gap> aborted;                // It has aborted these without knowing their outcome.
 };
 struct Followed {
   enum class Kind : std::uint8_t {

@@ -268,8 +268,10 @@ void FetchLoop::take(Items::iterator at, const Data& data) {
                               std::to_string(static_cast<int>(data.error_code)));
   }
   answer.records = data.records.bytes;
-  for (const auto& each : data.moldau_losses)
-    answer.lost.push_back({base::Offset(each.start_offset), base::Offset(each.end_offset)});
+  for (const auto& each : data.moldau_losses) {
+    (each.is_aborted ? answer.aborted : answer.lost)
+        .push_back({base::Offset(each.start_offset), base::Offset(each.end_offset)});
+  }
   if (MUTANT("link-ignores-source-losses")) answer.lost.clear();
   if (data.diverging_epoch.epoch >= 0) {
     answer.diverging = EpochEnd{.leader_epoch = base::LeaderEpoch(data.diverging_epoch.epoch),

@@ -96,6 +96,7 @@ def give_up_segments(script: str, outcome: str, restarts: bool, sites: TieredSit
 
 def run_mirror_gaps(suite: Suite, sites: TieredSites) -> None:
     for script, outcome, restarts in (("p2 A2 B1 ^ !Aa !Bc !p3 A1 Ac B1 Ba p1", "follows", False),
+                                      ("p2 A2 ^ !Ac R !p1 p1", "reports", False),
                                       ("p2 !A1 ^ !Aa A1 Ac", "stops", True),
                                       ("p2 C1 !A1 !B1 ^ !Aa !Ba !Cc A1 Ac B1 Bc", "stops", False),
                                       ("p2 A1 !Aa !A1 p1 !A2 ^ !Ac !p3 p1", "stops", False),

@@ -70,7 +70,8 @@ class FetchOperation final : public PartitionListener,
     std::unique_ptr<base::Bytes> rewritten;
     // It is set if there are records for a follower that replicates through the bucket.
     std::optional<transport::Delivery> delivery;
-    std::vector<Gap> lost;  // A link is told of these.
+    std::vector<Gap> lost;  // A link is told of these, and of the aborted ones.
+    std::vector<Gap> aborted;
 
     bool has_records() const { return answer.slice || (delivery && !delivery->ranges.empty()); }
     bool awaits_upload() const { return delivery && delivery->awaits_upload(); }

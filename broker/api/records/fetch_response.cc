@@ -77,6 +77,7 @@ void FetchOperation::describe_losses() {
     const bool is_behind_start = from < item.answer.log_start;
     item.lost = starts.after(partition.topic_id(), partition.index(),
                              is_behind_start ? base::Offset(0) : from);
+    item.aborted = starts.aborted(partition.topic_id(), partition.index());
     if (is_behind_start) continue;
     item.answer.log_start =
         starts.start_for_link(partition.topic_id(), partition.index(), item.answer.log_start);
@@ -158,8 +159,9 @@ void FetchOperation::tell(Item& item, wire::FetchResponse& response,
     }
   }
   for (const Gap& each : item.lost)
-    out.moldau_losses.push_back(
-        {.start_offset = each.from.value(), .end_offset = each.until.value()});
+    out.moldau_losses.push_back({each.from.value(), each.until.value(), false});
+  for (const Gap& each : item.aborted)
+    out.moldau_losses.push_back({each.from.value(), each.until.value(), true});
   if (item.delivery) tell_ranges(item, out);
   if (item.rewritten) {
     out.records = wire::Records::of(*item.rewritten);

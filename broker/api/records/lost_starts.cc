@@ -8,9 +8,10 @@ namespace broker::api {
 
 LostStarts::LostStarts(meta::ImagePtr image) : image_(std::move(image)) {
   for (const auto& [id, loss] : image_->losses()) {
-    if ((loss->kind == meta::LossKind::kSkipped || loss->kind == meta::LossKind::kDropped) &&
-        !loss->is_acknowledged && loss->end != meta::Loss::kUnknownEnd)
+    if (loss->is_acknowledged || loss->end == meta::Loss::kUnknownEnd) continue;
+    if (loss->kind == meta::LossKind::kSkipped || loss->kind == meta::LossKind::kDropped)
       losses_.push_back(loss.get());
+    if (loss->kind == meta::LossKind::kAborted) aborts_.push_back(loss.get());
   }
   std::ranges::sort(losses_, std::ranges::greater(), &meta::Loss::start);
 }
@@ -29,6 +30,15 @@ std::vector<Gap> LostStarts::after(const base::Uuid& topic_id, std::int32_t part
   std::vector<Gap> found;
   for (const meta::Loss* loss : losses_) {
     if (loss->topic_id == topic_id && loss->partition == partition && from < loss->end)
+      found.push_back({loss->start, loss->end});
+  }
+  return found;
+}
+
+std::vector<Gap> LostStarts::aborted(const base::Uuid& topic_id, std::int32_t partition) const {
+  std::vector<Gap> found;
+  for (const meta::Loss* loss : aborts_) {
+    if (loss->topic_id == topic_id && loss->partition == partition)
       found.push_back({loss->start, loss->end});
   }
   return found;

@@ -46,6 +46,16 @@ TEST_F(LinkLostStarts, IgnoreAcknowledgedLossesAndThoseThatLeaveNoGap) {
   EXPECT_TRUE(LostStarts(image).after(test_topic_id("t"), 0, base::Offset(0)).empty());
 }
 
+TEST_F(LinkLostStarts, NameTheUnacknowledgedAbortsOfAPartition) {
+  lose(meta::LossKind::kAborted, 1, 3, true);
+  lose(meta::LossKind::kAborted, 6, 10);
+  const LostStarts starts(image);
+  EXPECT_FALSE(starts.is_empty());
+  EXPECT_EQ(starts.aborted(test_topic_id("t"), 0),
+            (std::vector{Gap{base::Offset(6), base::Offset(10)}}));
+  EXPECT_TRUE(starts.aborted(test_topic_id("t"), 1).empty());
+}
+
 TEST_F(LinkLostStarts, AreToldUntilTheMirrorHasPassedThem) {
   lose(meta::LossKind::kSkipped, 5, 10);
   const LostStarts starts(image);

@@ -119,6 +119,19 @@ std::expected<base::Bytes, FeedStop> MirrorFeed::pass_gap(const LeaderAnswer& an
   return std::unexpected(FeedStop{.kind = FeedStop::Kind::kOpenAtGap, .gap = std::move(*gap)});
 }
 
+bool MirrorFeed::has_stored_losses(const LeaderAnswer& answer) const {
+  for (const Gap& lost : answer.lost) {
+    const auto passed = passed_loss({lost.from, lost.until}, answer.fetch_offset, answer.records);
+    if (passed && !options_.record_loss(meta::LossKind::kSkipped, *passed)) return false;
+  }
+  return std::ranges::all_of(answer.aborted, [&](const Gap& each) {
+    const bool is_reached = each.from < answer.fetch_offset ||
+                            batches_below(answer.records, each.from).size() < answer.records.size();
+    return !is_reached || each.until <= options_.partition->bounds().start ||
+           options_.record_loss(meta::LossKind::kAborted, {each.from, each.until});
+  });
+}
+
 Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
   using Kind = FeedStop::Kind;
   if (is_stopped_) return {.kind = Followed::Kind::kStale};
@@ -153,10 +166,7 @@ Followed MirrorFeed::take_from_leader(const LeaderAnswer& answer) {
       !MUTANT("link-keeps-source-epochs-too-high")) {
     return stop_for({.kind = Kind::kNeedsEpoch, .epoch = survey.largest_epoch});
   }
-  for (const Gap& lost : answer.lost) {
-    const auto passed = passed_loss({lost.from, lost.until}, answer.fetch_offset, own.records);
-    if (passed && !options_.record_loss(*passed)) return stop_for({.kind = Kind::kPassesLoss});
-  }
+  if (!has_stored_losses(own)) return stop_for({.kind = Kind::kPassesLoss});
   auto completed = pass_gap(own);
   if (!completed) return stop_for(completed.error());
   if (completed->empty() && tail)

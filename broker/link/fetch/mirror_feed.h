@@ -15,6 +15,7 @@
 #include "broker/link/core/source_gap.h"
 #include "broker/link/core/tombstone_check.h"
 #include "broker/partition/partition.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker {
 
@@ -69,7 +70,7 @@ class MirrorFeed final : public Follower {
     std::optional<SourceGap> gap;  // The source has told how its transactions have ended.
     std::shared_ptr<std::atomic<std::uint64_t>> mirrored_bytes;
     // It returns whether the loss of these offsets is stored, and is called on the loop's executor.
-    std::function<bool(OffsetRange)> record_loss;
+    std::function<bool(meta::LossKind, OffsetRange)> record_loss;
     // It is called at most once, on the loop's executor.
     std::function<void(FeedStop)> stopped;
   };
@@ -106,6 +107,8 @@ class MirrorFeed final : public Follower {
   Followed stop_for(FeedStop reason);
   // Returns nothing if the answer may be appended.
   std::optional<Followed> check_branch(const LeaderAnswer& answer);
+  // Returns whether this cluster has stored the source's losses that the answer reaches.
+  bool has_stored_losses(const LeaderAnswer& answer) const;
   // Returns the answer's batches with the markers that a gap before them needs, or no bytes.
   std::expected<base::Bytes, FeedStop> pass_gap(const LeaderAnswer& answer) const;
 

@@ -42,8 +42,9 @@ class FeedFromSource : public testing::Test {
         .comparison = comparison,
         .mirrored_bytes = bytes,
         .record_loss =
-            [this](OffsetRange lost) {
-              losses.push_back({lost.start, lost.end});
+            [this](meta::LossKind kind, OffsetRange lost) {
+              (kind == meta::LossKind::kAborted ? aborts : losses)
+                  .push_back({lost.start, lost.end});
               return stores_losses;
             },
         .stopped = [this](const FeedStop& stop) { stops.push_back(stop.kind); }});
@@ -98,6 +99,7 @@ class FeedFromSource : public testing::Test {
   Stops stops;
   bool stores_losses = false;
   std::vector<Gap> losses;
+  std::vector<Gap> aborts;
 };
 
 TEST_F(FeedFromSource, AsksAsAConsumerWithTheSourcesIdAndEpochs) {
@@ -127,6 +129,20 @@ TEST_F(FeedFromSource, PassesALossOfTheSourceOnlyOnceItIsStored) {
   answer(lossy, batch(3, 5));
   EXPECT_EQ(losses.back(), (Gap{base::Offset(1), base::Offset(3)}));
   EXPECT_EQ(end(), base::Offset(4));
+}
+
+TEST_F(FeedFromSource, StoresAnAbortOfTheSourceBeforeItsRecordsAndBehindThem) {
+  const Data aborting{.moldau_losses = {{.start_offset = 1, .end_offset = 2, .is_aborted = true}}};
+  assign();
+  answer(aborting, batch(0, 5));
+  EXPECT_TRUE(aborts.empty());
+  answer(aborting, batch(1, 5));
+  assign();
+  for (const std::int64_t offset : {1, 2}) answer({}, batch(offset, 5));
+  answer(aborting, batch(3, 5));
+  EXPECT_EQ(stops, Stops(2, FeedStop::Kind::kPassesLoss));
+  EXPECT_EQ(aborts, std::vector(2, Gap{base::Offset(1), base::Offset(2)}));
+  EXPECT_TRUE(losses.empty());
 }
 
 TEST_F(FeedFromSource, TellsLostRecordsThatItHasFromDeletedOnes) {

@@ -182,7 +182,7 @@ class MirrorSet {
 
   // These are in mirror_set_skips.cc.
   static bool record_source_loss(LossReports& reports, const std::shared_ptr<Partition>& partition,
-                                 OffsetRange lost);
+                                 meta::LossKind kind, OffsetRange lost);
   void on_source_loss(Items::iterator at, FeedStop::Kind kind);
   void halt_as_truncated(Items::iterator at, const std::string& message);
   bool has_stored_truncation(Items::iterator at) const;

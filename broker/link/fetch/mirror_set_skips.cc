@@ -61,12 +61,16 @@ std::int64_t known_loss_end(const meta::Mirror& mirror, std::int32_t partition,
 
 // After a failover, the source's own report may be gone.
 bool MirrorSet::record_source_loss(LossReports& reports,
-                                   const std::shared_ptr<Partition>& partition, OffsetRange lost) {
-  meta::Loss loss = unmirrored_loss(*partition, lost,
-                                    "The link's source has lost these records before they were "
-                                    "copied, so consumers skip them here too. "
-                                    "Transactions that ended among them may count as aborted.");
-  loss.kind = meta::LossKind::kSkipped;
+                                   const std::shared_ptr<Partition>& partition, meta::LossKind kind,
+                                   OffsetRange lost) {
+  meta::Loss loss = unmirrored_loss(
+      *partition, lost,
+      kind == meta::LossKind::kAborted
+          ? "The link's source has aborted a transaction among these records, because its outcome "
+            "is unknown. It is aborted here too."
+          : "The link's source has lost these records before they were copied, so consumers skip "
+            "them here too. Transactions that ended among them may count as aborted.");
+  loss.kind = kind;
   return reports.record_as_leader(loss, partition->bounds().leader_epoch) && reports.record(loss);
 }
 
@@ -74,9 +78,8 @@ void MirrorSet::on_source_loss(Items::iterator at, FeedStop::Kind kind) {
   Item& item = at->second;
   if (kind == FeedStop::Kind::kPassesLoss) {
     retry(at, proto::MirrorPartitionStatus::UNAVAILABLE,
-          "The source has lost records before they were copied, and the mirror waits until that "
-          "loss is stored. "
-          "If `moldau loss list` is full, acknowledge some.");
+          "The source has lost records or a transaction's outcome, and the mirror waits until that "
+          "loss is stored. If `moldau loss list` is full, acknowledge some.");
   } else if (!item.is_in(meta::MirrorState::kResyncing)) {
     halt_as_truncated(
         at,
