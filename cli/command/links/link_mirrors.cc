@@ -180,7 +180,8 @@ void MirrorStep::resync() {
   patterns_.clear();
   for (const admin::MirrorTopic* topic : topics) patterns_.push_back(topic->name());
   waiter_.restart();
-  if (!topics.empty()) repeat(AlterMirrorsRequest::RESYNC, options_.dry_run);
+  if (!topics.empty() && repeat(AlterMirrorsRequest::RESYNC, options_.dry_run) && !options_.dry_run)
+    failure_ = refuse_omitted_resyncs(topics, calls_.describe(), reply_);
   finish("resync", 0, std::move(more));
 }
 

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "cli/command/links/link_layout.h"
+#include "common/meta/link.h"
 #include "common/meta/link_pattern.h"
 
 namespace cli {
@@ -46,6 +47,30 @@ std::optional<std::string> first_error(const admin::LinkDescription& link,
 }
 
 }  // namespace
+
+std::optional<std::string> refuse_omitted_resyncs(
+    const std::vector<const admin::MirrorTopic*>& topics, const admin::LinkDescription& afterwards,
+    proto::AlterMirrorsReply& reply) {
+  std::set<std::pair<std::string_view, std::int32_t>> attempts;
+  for (const admin::MirrorTopic& topic : afterwards.topics())
+    attempts.emplace(topic.name(), topic.mirror().attempt());
+  std::set<std::string_view> omitted;
+  for (const admin::MirrorTopic* topic : topics) {
+    if (meta::mirror_of(topic->mirror()).state != meta::MirrorState::kResyncing &&
+        attempts.contains({topic->name(), topic->mirror().attempt()}))
+      omitted.insert(topic->name());
+  }
+  if (omitted.empty()) return std::nullopt;
+  for (auto& topic : *reply.mutable_topics()) {
+    if (!omitted.contains(topic.name())) continue;
+    topic.set_outcome(proto::AlterMirrorsReply::REFUSED);
+    topic.set_reason("Its leaders no longer report the problem.");
+  }
+  return fmt::format(
+      "no resync of topic {} has begun, because its leaders no longer report the problem{}",
+      *omitted.begin(),
+      afterwards.link().paused() ? "; they look again once the link is resumed" : "");
+}
 
 bool is_listed_since(const admin::LinkDescription& link, std::int64_t waited_ms) {
   const auto age_ms = admin::topics_age_ms(link);

@@ -37,6 +37,12 @@ bool is_listed_since(const admin::LinkDescription& link, std::int64_t waited_ms)
 // Returns whether followed groups may still lack their offsets in a topic that was promoted.
 bool lacks_promoted_offsets(const admin::LinkDescription& link);
 
+// A new leader may not know its predecessor's problem, and the controller then reports a resync as
+// done without beginning it. This marks such topics as refused, and returns the reason if any is.
+std::optional<std::string> refuse_omitted_resyncs(
+    const std::vector<const admin::MirrorTopic*>& topics, const admin::LinkDescription& afterwards,
+    proto::AlterMirrorsReply& reply);
+
 // Returns the topics that the link selects but does not copy. With `patterns`, it returns those
 // that match, and the entry that stands for the rest of a list that was too long.
 std::vector<std::string> skipped_topics(const admin::LinkDescription& link,

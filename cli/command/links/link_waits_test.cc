@@ -165,5 +165,22 @@ TEST(MirrorStepWait, TopicsNeedNotBeReadyAtOnceButNoneMayBeRefused) {
             WaitVerdict::kDone);
 }
 
+TEST(OmittedResync, IsRefusedIfTheAttemptIsUnchanged) {
+  admin::LinkDescription before = link_with({});
+  admin::LinkDescription after = before;
+  const std::vector topics{&before.topics(0)};
+  MirrorsReply reply = reply_with({MirrorsReply::DONE});
+  reply.mutable_topics(0)->set_name("t");
+  after.mutable_topics(0)->mutable_mirror()->set_attempt(topics[0]->mirror().attempt() + 1);
+  EXPECT_EQ(refuse_omitted_resyncs(topics, after, reply), std::nullopt);
+  EXPECT_EQ(reply.topics(0).outcome(), MirrorsReply::DONE);
+  EXPECT_THAT(refuse_omitted_resyncs(topics, before, reply),
+              testing::Optional(testing::HasSubstr("topic t")));
+  EXPECT_EQ(reply.topics(0).outcome(), MirrorsReply::REFUSED);
+  before.mutable_topics(0)->mutable_mirror()->set_state(
+      static_cast<std::int32_t>(meta::MirrorState::kResyncing));
+  EXPECT_EQ(refuse_omitted_resyncs(topics, before, reply), std::nullopt);
+}
+
 }  // namespace
 }  // namespace cli
