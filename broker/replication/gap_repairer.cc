@@ -203,7 +203,7 @@ io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> p
   const bool moves_start = gap.from == bounds.start && until <= bounds.visible;
   std::string message =
       "The file of a segment is missing and no replica has its records, so consumers skip them. "
-      "Transactions that ended among them count as aborted.";
+      "Transactions that were open before them may count as aborted.";
   if (moves_start) message += " If a link has copied them, acknowledging deletes that copy.";
   const bool is_recorded = node_.loss_reports->record({.kind = meta::LossKind::kSkipped,
                                                        .topic = partition->topic(),
