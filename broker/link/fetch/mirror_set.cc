@@ -187,8 +187,12 @@ void MirrorSet::tend(Items::iterator at) {
     return scope_.spawn(compare_batch(at, item.partition->bounds().end));
   on_agreed(item);
   follow_start(item);
+  // A new leader may have yet to meet the gap at which the mirror has stopped.
+  const auto may_stop_again = [&] {
+    return has_stored_truncation(at) && item.lag.source_end() != item.partition->bounds().end;
+  };
   if ((item.is_in(meta::MirrorState::kResyncing) && has_finished_resync(item) &&
-       has_reported_kept_gaps(at)) ||
+       !may_stop_again() && has_reported_kept_gaps(at)) ||
       (item.is_in(meta::MirrorState::kPromoting) && has_finished_promotion(item))) {
     if (item.is_in(meta::MirrorState::kResyncing)) resolve_losses(at);
     item.finished_attempt = item.mirror().attempt;

@@ -25,7 +25,8 @@ bool MirrorSet::may_have_missed_tombstones(Item& item) {
 
 void MirrorSet::on_compacted(Items::iterator at) {
   Item& item = at->second;
-  const bool copies_again = item.partition->config()->compacts || !item.missed.empty();
+  const bool copies_again =
+      item.partition->config()->compacts || !item.missed.empty() || has_stored_truncation(at);
   if (copies_again && item.is_in(meta::MirrorState::kResyncing) &&
       item.emptied_attempt != item.mirror().attempt)
     return cut(at, StartsOver{item.partition->bounds().start});
