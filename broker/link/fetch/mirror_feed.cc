@@ -127,7 +127,8 @@ bool MirrorFeed::has_stored_losses(const LeaderAnswer& answer) const {
   return std::ranges::all_of(answer.aborted, [&](const Gap& each) {
     const bool is_reached = each.from < answer.fetch_offset ||
                             batches_below(answer.records, each.from).size() < answer.records.size();
-    return !is_reached || each.until <= options_.partition->bounds().start ||
+    // Below the last stable offset, the mirror has the original markers, or has stored this.
+    return !is_reached || each.until <= options_.partition->bounds().last_stable ||
            options_.record_loss(meta::LossKind::kAborted, {each.from, each.until});
   });
 }

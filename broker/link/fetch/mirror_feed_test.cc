@@ -131,7 +131,7 @@ TEST_F(FeedFromSource, PassesALossOfTheSourceOnlyOnceItIsStored) {
   EXPECT_EQ(end(), base::Offset(4));
 }
 
-TEST_F(FeedFromSource, StoresAnAbortOfTheSourceBeforeItsRecordsAndBehindThem) {
+TEST_F(FeedFromSource, StoresAnAbortOfTheSourceUntilItsRecordsAreStable) {
   const Data aborting{.moldau_losses = {{.start_offset = 1, .end_offset = 2, .is_aborted = true}}};
   assign();
   answer(aborting, batch(0, 5));
@@ -140,6 +140,10 @@ TEST_F(FeedFromSource, StoresAnAbortOfTheSourceBeforeItsRecordsAndBehindThem) {
   assign();
   for (const std::int64_t offset : {1, 2}) answer({}, batch(offset, 5));
   answer(aborting, batch(3, 5));
+  for (int round = 0; round < 2; ++round) replicate();
+  assign();
+  answer(aborting, batch(3, 5));
+  EXPECT_EQ(end(), base::Offset(4));
   EXPECT_EQ(stops, Stops(2, FeedStop::Kind::kPassesLoss));
   EXPECT_EQ(aborts, std::vector(2, Gap{base::Offset(1), base::Offset(2)}));
   EXPECT_TRUE(losses.empty());

@@ -34,15 +34,12 @@ void MirrorSet::on_feed_stopped(const FollowKey& key, std::uint64_t turn, const 
       return on_refusal(at, stop.error, stop.why);
     case FeedStop::Kind::kPassesLoss:
     case FeedStop::Kind::kLostLast:
+    case FeedStop::Kind::kLostOpen:
     case FeedStop::Kind::kHasLastCopy:
       return on_source_loss(at, stop.kind);
-    case FeedStop::Kind::kLostOpen:
-      item.has_lost_transaction = true;
-      return on_reused_epoch(at);
     case FeedStop::Kind::kOutOfRange:
-      enter(at, Phase::kRanging);
       item.needs_range = true;
-      return;
+      return enter(at, Phase::kRanging);
     case FeedStop::Kind::kDiverged:
       return on_divergence(at, stop.diverging);
     case FeedStop::Kind::kInsideBatch:

@@ -67,9 +67,9 @@ bool MirrorSet::record_source_loss(LossReports& reports,
       *partition, lost,
       kind == meta::LossKind::kAborted
           ? "The link's source has aborted a transaction among these records, because its outcome "
-            "is unknown. It is aborted here too."
+            "is unknown. It is aborted here too, unless the mirror already had its marker."
           : "The link's source has lost these records before they were copied, so consumers skip "
-            "them here too. Transactions that ended among them may count as aborted.");
+            "them here too. Transactions that were open before them may count as aborted.");
   loss.kind = kind;
   return reports.record_as_leader(loss, partition->bounds().leader_epoch) && reports.record(loss);
 }
@@ -80,11 +80,15 @@ void MirrorSet::on_source_loss(Items::iterator at, FeedStop::Kind kind) {
     retry(at, proto::MirrorPartitionStatus::UNAVAILABLE,
           "The source has lost records or a transaction's outcome, and the mirror waits until that "
           "loss is stored. If `moldau loss list` is full, acknowledge some.");
+  } else if (kind == FeedStop::Kind::kLostOpen) {
+    item.has_lost_transaction = true;
+    on_reused_epoch(at);
   } else if (!item.is_in(meta::MirrorState::kResyncing)) {
     halt_as_truncated(
         at,
         "The source has lost records, and the mirror has the only copy of some. `moldau loss list "
-        "--all` at the source names them, and transactions that ended among them count as aborted "
+        "--all` at the source names them, and transactions that were open before them may count as "
+        "aborted "
         "there. Read them here, and then run `moldau link resync` to drop all records here and "
         "copy the source's again. `moldau link failover` keeps them.");
   } else if (kind == FeedStop::Kind::kLostLast) {
