@@ -174,9 +174,9 @@ io::IoResult<std::vector<base::ProducerId>> GapFill::give_up(base::Offset until,
   if (config_.compacted) marks_.generation = next_generation(marks_.generation, leader_epoch);
   for (const base::ProducerId id : aborted) {
     const ProducerEntry& open = *producers_.find(id);
-    append(record::build_end_txn_marker(
+    append(record::as_gap_marker(record::build_end_txn_marker(
         {.commit = false, .coordinator_epoch = std::max(open.coordinator_epoch, -1)}, id,
-        open.producer_epoch, timestamp_, end_, epoch_at_end()));
+        open.producer_epoch, timestamp_, end_, epoch_at_end())));
   }
   append_empty(std::min(until, gap_.from + kFilledOffsetsMax), true);
   RETURN_IF_ERROR(commit());

@@ -1,5 +1,6 @@
 // A broker writes an empty batch in the place of records that are lost. Compaction leaves empty
 // batches too, so this one has a base timestamp that no other has. A mirror recognizes it by that.
+// The markers that replace lost ones have it too, because they may leave no room for that batch.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,19 @@ inline base::Bytes build_gap_batch(const BatchOptions& options, std::int32_t las
 
 inline bool is_gap_batch(const BatchView& batch) {
   return batch.count() == 0 && batch.base_timestamp() == kGapTimestamp;
+}
+
+// With the log append time, readers ignore the base timestamp.
+inline base::Bytes as_gap_marker(base::Bytes marker) {
+  const base::WallMs timestamp = BatchView::parse(marker)->max_timestamp();
+  base::store_be(marker.data() + Layout::kBaseTimestamp, kGapTimestamp);
+  set_max_timestamp(marker, TimestampType::kLogAppendTime, timestamp);
+  return marker;
+}
+
+// Returns whether it is either of them.
+inline bool fills_gap(const BatchView& batch) {
+  return (batch.count() == 0 || batch.is_control()) && batch.base_timestamp() == kGapTimestamp;
 }
 
 }  // namespace record

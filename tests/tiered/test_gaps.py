@@ -9,7 +9,7 @@ from typing import Any
 from confluent_kafka import Consumer, Producer
 
 from harness import link
-from harness.checks import Failed, check, equal
+from harness.checks import check, equal
 from harness.cluster import Commands
 from harness.minio import Minio, TieredSites
 from harness.node import Moldau

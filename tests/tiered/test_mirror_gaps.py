@@ -1,8 +1,8 @@
-"""A source gives up segments while its mirror has open transactions. The mirror must end them as the source does, or stop.
+"""A source loses segments while its mirror has open transactions. The mirror ends them as the source does, or stops.
 
 Each word of a script is a segment. A2 is a batch of two records in a transaction of the producer A, Ac and Aa are its
-commit and its abort, and p2 has two plain records. The bucket loses the segments that begin with "!". The mirror ends at
-"^", and the source restarts at "R"."""
+commit and its abort, and p2 has two plain records. The segments that begin with "!" get lost. The mirror ends at "^",
+and the source restarts at "R"."""
 
 import functools
 import time
@@ -20,59 +20,102 @@ from tiered.raw_topic import LATEST, RawTopic, RawTransactions
 from tiered.test_gaps import await_remote, gaps, start
 
 
-def write_segment(topic: RawTopic, writers: dict[str, RawTransactions], word: str) -> None:
-    name, action = word
-    first, time_ms = topic.offset(LATEST), int(time.time() * 1000)
-    if name != "p" and name not in writers:
-        writers[name] = RawTransactions(topic, name)
-    if action in "ca":
-        writers[name].end(commits=action == "c")
-    else:
-        batch = {"records": [[None, str(first + each)] for each in range(int(action))], "time": time_ms}
-        if name == "p":
-            topic.produce(batch)
-        else:
-            writer = writers[name]
-            topic.produce({**batch, "transactional": True, "producer": (*writer.identity.values(), writer.sequence)}, name)
-            writer.sequence += int(action)
-    snapshot = Path(topic.node.partition_folder("orders", 0), f"{topic.offset(LATEST):020}.snapshot")
-    until("the segment is closed", link.TIMEOUT, snapshot.exists)
+class Script:
+    def __init__(self, node: Moldau, is_tiered: bool) -> None:
+        self.topic, self.is_tiered = RawTopic(node, "orders"), is_tiered
+        self.writers: dict[str, RawTransactions] = {}
+        self.lost: list[int] = []  # These are the first offsets of the segments that get lost.
 
-
-def write_script(node: Moldau, script: str) -> tuple[list[int], int]:
-    """Returns the first offsets of the segments that get lost, and the mirror's end."""
-    topic, lost, mirror_end = RawTopic(node, "orders"), [], 0
-    writers: dict[str, RawTransactions] = {}
-    for word in script.split():
-        if word == "^":
-            mirror_end = topic.offset(LATEST)
-        elif word == "R":
-            node.stop()
-            node.start()
-            topic.reconnect()
-        else:
+    def write(self, words: str) -> int:
+        """Returns the log's end."""
+        for word in words.split():
+            if word == "R":
+                self.topic.node.restart()
+                self.topic.reconnect()
+                continue
             if word.startswith("!"):
-                lost.append(topic.offset(LATEST))
-            write_segment(topic, writers, word.lstrip("!"))
-    await_remote(topic)
-    return lost, mirror_end
+                self.lost.append(self.topic.offset(LATEST))
+            self.write_batch(*word.lstrip("!"))
+            if self.is_tiered:
+                folder, end = self.topic.node.partition_folder("orders", 0), self.topic.offset(LATEST)
+                until("the segment is closed", link.TIMEOUT, Path(folder, f"{end:020}.snapshot").exists)
+        return self.topic.offset(LATEST)
+
+    def write_batch(self, name: str, action: str) -> None:
+        if name != "p" and name not in self.writers:
+            self.writers[name] = RawTransactions(self.topic, name)
+        if action in "ca":
+            self.writers[name].end(commits=action == "c")
+            return
+        first = self.topic.offset(LATEST)
+        batch = {"records": [[name, str(first + each)] for each in range(int(action))], "time": int(time.time() * 1000)}
+        if name == "p":
+            self.topic.produce(batch)
+            return
+        writer = self.writers[name]
+        producer = (*writer.identity.values(), writer.sequence)
+        self.topic.produce({**batch, "transactional": True, "producer": producer}, name)
+        writer.sequence += int(action)
+
+
+def start_mirror(sites: TieredSites, node: Moldau, end: int) -> tuple[Moldau, link.Link]:
+    mirror = sites.new_moldau()
+    mirror.start()
+    copying = sites.link(mirror.bootstrap, "copying")
+    copying.run("create", "--source", node.bootstrap, "--topics", "orders")
+    until("the mirror's end", link.TIMEOUT, lambda: link.offsets(mirror.bootstrap, "orders") == [(0, end)],
+          retry_on=(Failed,))
+    return mirror, copying
+
+
+def expect_same_records(sites: TieredSites, node: Moldau, mirror: Moldau) -> None:
+    until_equal("the mirror's offsets", link.TIMEOUT, lambda: link.offsets(mirror.bootstrap, "orders"),
+                link.offsets(node.bootstrap, "orders"))
+    equal(*(consume(sites.commands(each.bootstrap), "orders") for each in (mirror, node)), "the mirror's records")
+
+
+def lose_local_segments(script: str, policy: str, sites: TieredSites) -> None:
+    """The source loses its producer snapshots too."""
+    node = sites.new_moldau()
+    node.start()
+    source = sites.commands(node.bootstrap)
+    source.run("topic", "create", "orders", "-c", "internal.segment.bytes=130", "-c", f"cleanup.policy={policy}",
+               "-c", "min.compaction.lag.ms=3600000")
+    writing, (before, behind) = Script(node, is_tiered=False), script.split("^")
+    mirror_end = writing.write(before)
+    mirror, copying = start_mirror(sites, node, mirror_end)
+    copying.run("pause")
+    mirror.stop()
+    writing.write(behind)
+    node.stop()
+    for file in list(Path(node.partition_folder("orders", 0)).glob("0*.*")):
+        if int(file.name[:20]) in writing.lost or file.suffix == ".snapshot":
+            file.unlink()
+    node.start()
+    until("the source's last loss", link.TIMEOUT,
+          lambda: any(loss["end_offset"] > writing.lost[-1] for loss in reported(source, kind="skipped")))
+    mirror.start()
+    copying.run("resume")
+    until("the mirror stops", link.TIMEOUT, lambda: "missed-tombstones" in copying.describe())
+    equal(link.offsets(mirror.bootstrap, "orders"), [(0, mirror_end)], "the offsets of the stopped mirror")
+    copying.run("resync", "--yes")
+    expect_same_records(sites, node, mirror)
 
 
 def give_up_segments(script: str, outcome: str, restarts: bool, sites: TieredSites) -> None:
     minio = sites.start_minio()
     node, source = start(sites, minio)
     source.run("topic", "create", "orders", *TIERED, "-c", "local.retention.ms=1")
-    lost, mirror_end = write_script(node, script)
+    writing, (before, behind) = Script(node, is_tiered=True), script.split("^")
+    mirror_end, lost = writing.write(before), writing.lost
+    writing.write(behind)
+    await_remote(writing.topic)
     keys = {offset: key for offset in lost for key in keys_of(minio, ".log") if f"/{offset:020}" in key}
     for offset in lost:
         if offset >= mirror_end:
             minio.delete(keys[offset])
-    mirror = sites.new_moldau()
-    mirror.start()
-    here, copying = sites.commands(mirror.bootstrap), sites.link(mirror.bootstrap, "copying")
-    copying.run("create", "--source", node.bootstrap, "--topics", "orders")
-    until("the mirror waits at the gap", link.TIMEOUT,
-          lambda: link.offsets(mirror.bootstrap, "orders") == [(0, mirror_end)], retry_on=(Failed,))
+    mirror, copying = start_mirror(sites, node, mirror_end)
+    here = sites.commands(mirror.bootstrap)
     if restarts:  # The mirror then checks whether compaction has caused the gap.
         mirror.stop()
     for offset in lost:
@@ -86,10 +129,14 @@ def give_up_segments(script: str, outcome: str, restarts: bool, sites: TieredSit
     if outcome == "stops":
         until("the mirror stops", link.TIMEOUT, lambda: reported(here, kind="not-mirrored", start_offset=mirror_end))
         equal(link.offsets(mirror.bootstrap, "orders"), [(0, mirror_end)], "the offsets of the stopped mirror")
+    if outcome == "stops" and restarts:  # Only the stored loss tells the new leader why it resyncs.
+        node.stop()
+        copying.run("resync", "--yes", "--max-wait", "2s", code=1)
+        mirror.restart()
+        node.start()
+    elif outcome == "stops":
         copying.run("resync", "--yes")
-    until_equal("the mirror's offsets", link.TIMEOUT, lambda: link.offsets(mirror.bootstrap, "orders"),
-                link.offsets(node.bootstrap, "orders"))
-    equal(consume(here, "orders"), consume(source, "orders"), "the mirror's records")
+    expect_same_records(sites, node, mirror)
     equal([(loss["start_offset"], loss["end_offset"]) for loss in reported(here, kind="aborted")],
           [(2, 4)] if outcome == "reports" else [], "the aborts that the mirror reports")
 
@@ -103,3 +150,7 @@ def run_mirror_gaps(suite: Suite, sites: TieredSites) -> None:
                                       ("p2 !A2 p1 ^ !Ac !p3 p1", "stops", True)):
         sites.run(suite, f"gaps: a {'restarted ' if restarts else ''}mirror {outcome} in {script}",
                   functools.partial(give_up_segments, script, outcome, restarts), long=True)
+    for script, policy in (("p2 !A1 B1 ^ !Aa Bc A1 Ac p1", "delete"), ("p2 !A1 B1 ^ !Aa Bc A1 Ac p1", "compact"),
+                           ("p2 !A1 p1 ^ !Aa !p1 A1 Ac p1", "delete")):
+        sites.run(suite, f"gaps: with the policy {policy} and no bucket, a mirror stops in {script}",
+                  functools.partial(lose_local_segments, script, policy), long=True)

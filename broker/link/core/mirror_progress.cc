@@ -86,7 +86,8 @@ BatchSurvey survey_batches(base::BytesView records, base::Offset from) {
   record::BatchReader reader(records);
   while (const auto batch = reader.next()) {
     survey.largest_epoch = std::max(survey.largest_epoch, batch->leader_epoch());
-    const bool lacks_records = batch->count() <= batch->last_offset_delta();
+    const bool lacks_records =
+        batch->count() <= batch->last_offset_delta() || record::fills_gap(*batch);
     if (batch->base_offset() > from || lacks_records) survey.was_compacted = true;
     from = batch->next_offset();
   }

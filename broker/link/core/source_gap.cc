@@ -15,7 +15,7 @@ std::optional<SourceGap> SourceGap::before(base::BytesView records, base::Offset
   auto batch = reader.next();
   if (batch && batch->base_offset() > from)
     return SourceGap{.start = from, .end = batch->base_offset()};
-  while (batch && !record::is_gap_batch(*batch)) batch = reader.next();
+  while (batch && !record::fills_gap(*batch)) batch = reader.next();
   return batch ? std::optional(SourceGap{.start = from, .end = from}) : std::nullopt;
 }
 

@@ -67,6 +67,10 @@ TEST(SourceGap, IsFoundBeforeTheBatchesAndAmongThem) {
   const base::Bytes filling = record::build_gap_batch({.base_offset = base::Offset(5)}, 3, 1000);
   records.insert(records.end(), filling.begin(), filling.end());
   EXPECT_EQ(gap_at(4, records), "4 to 4");
+  const base::Bytes marker = record::build_end_txn_marker(
+      {.commit = false}, base::ProducerId(2), base::ProducerEpoch(0), 1000, base::Offset(4));
+  EXPECT_EQ(gap_at(4, marker), "");
+  EXPECT_EQ(gap_at(4, record::as_gap_marker(marker)), "4 to 4");
 }
 
 TEST(SourceGap, ALossCountsOnceTheMirrorReachesIt) {

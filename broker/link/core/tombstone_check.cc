@@ -6,6 +6,7 @@
 #include "broker/link/core/log_comparison.h"
 #include "broker/link/core/mirror_progress.h"
 #include "common/record/control.h"
+#include "common/record/gap_batch.h"
 
 namespace broker {
 namespace {
@@ -88,8 +89,9 @@ bool TombstoneCheck::take(base::BytesView records, base::Offset high_watermark) 
       break;
     }
     // The header of a removed marker may stay, and is a gap without room.
-    const bool follows_gap =
-        batch->base_offset() > next || (batch->is_control() && batch->count() == 0);
+    const bool follows_gap = batch->base_offset() > next ||
+                             (batch->is_control() && batch->count() == 0) ||
+                             record::fills_gap(*batch);
     if (stage_ == Stage::kExplaining && !is_extending_ && follows_gap &&
         !std::exchange(has_passed_gap_, true))
       take_first_gap(next, batch->base_offset());
@@ -141,7 +143,7 @@ void TombstoneCheck::take_batch(const record::BatchView& batch, std::int64_t& bu
     while (records.has_record() && records.record().value && !batch.is_control()) records.step();
     if (records.has_record()) tail_.needed.push_back({batch.last_offset(), batch.count()});
   } else if (stage_ == Stage::kSourceHead) {
-    source_batches_.push_back(batch.last_offset());
+    if (!record::fills_gap(batch)) source_batches_.push_back(batch.last_offset());
     for (; records.has_record(); records.step()) {
       source_records_.push_back(records.offset());
       source_hashes_.push_back(content_hash(records.record()));

@@ -83,9 +83,9 @@ void encode_markers(const MarkerQuery& query, std::vector<LostMarker> lost, GapM
   base::Bytes aborted;
   for (const auto& [open, commits] : lost) {
     if (at < segment.end) {
-      out.log += base::as_text(record::build_end_txn_marker(
+      out.log += base::as_text(record::as_gap_marker(record::build_end_txn_marker(
           {.commit = commits, .coordinator_epoch = std::max(open.coordinator_epoch, 0)},
-          open.producer_id, open.producer_epoch, segment.max_timestamp, at, epoch()));
+          open.producer_id, open.producer_epoch, segment.max_timestamp, at, epoch())));
       at = at + 1;
     }
     // The last stable offset is not known, and a low one never ends a reader's search.

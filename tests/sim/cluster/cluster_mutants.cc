@@ -219,7 +219,7 @@ constexpr Defect kDefects[] = {
     {"link-trusts-reused-epochs", 2, sim::run_tiered_failback},
     {"link-forgets-failed-comparisons", 210, sim::run_tiered_failback},
     {"link-passes-gap-without-markers", 12, sim::run_tiered_gaps},
-    {"link-guesses-a-lost-outcome", 5, sim::run_tiered_gaps},
+    {"link-guesses-a-lost-outcome", 13, sim::run_tiered_gaps},
     {"txn-continues-after-lost-abort", 24, sim::run_tiered_unclean},
     {"txn-aborts-before-its-report", 7, sim::run_tiered_unclean},
     {"txn-hides-a-lost-commit", 8, sim::run_tiered_unclean},

@@ -104,7 +104,9 @@ class TieredGaps : private TieredCluster {
 
   void resync_if_stopped() {
     const auto has_stopped = [this] {
-      return std::ranges::any_of(meta::losses_of(mirror_.image(), mirror_topic().id, 0),
+      const meta::ImagePtr image = mirror_.cluster.image();
+      return image != nullptr &&
+             std::ranges::any_of(meta::losses_of(*image, image->topic(topic_)->id, 0),
                                  &meta::Loss::stops_mirror);
     };
     await("the mirror stopping or catching up",
@@ -114,12 +116,10 @@ class TieredGaps : private TieredCluster {
     request.set_link("link");
     request.set_action(proto::AlterMirrorsRequest::RESYNC);
     request.add_topics(topic_);
-    call_until(mirror_, proto::methods::kAlterMirrors, request.SerializeAsString(),
-               [&, attempt = mirror_topic().mirror->attempt](const meta::Image& image) {
-                 return image.topic(topic_)->mirror->attempt != attempt;
-               });
+    call_until(
+        mirror_, proto::methods::kAlterMirrors, request.SerializeAsString(),
+        [this](const meta::Image& image) { return image.topic(topic_)->mirror->attempt > 0; });
   }
-  const meta::Topic& mirror_topic() { return *mirror_.image().topic(topic_); }
 
   // The local retention ends while leaders change and cannot upload.
   void await_recopy() {
