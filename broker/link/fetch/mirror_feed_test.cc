@@ -9,6 +9,7 @@
 #include "broker/partition/test_replicas.h"
 #include "broker/replication/fetch_loop.h"
 #include "broker/replication/test_leader.h"
+#include "common/record/control.h"
 
 namespace broker {
 namespace {
@@ -137,12 +138,25 @@ TEST_F(FeedFromSource, StoresAnAbortOfTheSourceUntilItsRecordsAreStable) {
   answer(aborting, batch(0, 5));
   EXPECT_TRUE(aborts.empty());
   answer(aborting, batch(1, 5));
-  assign();
-  for (const std::int64_t offset : {1, 2}) answer({}, batch(offset, 5));
-  answer(aborting, batch(3, 5));
-  for (int round = 0; round < 2; ++round) replicate();
-  assign();
-  answer(aborting, batch(3, 5));
+  record::BatchBuilder open({.base_offset = base::Offset(1),
+                             .leader_epoch = base::LeaderEpoch(5),
+                             .transactional = true,
+                             .producer_id = base::ProducerId(2),
+                             .producer_epoch = base::ProducerEpoch(0),
+                             .base_sequence = 0});
+  open.add(1000, std::nullopt, std::nullopt);
+  const auto copy = [&](const Data& data, base::BytesView records) {
+    replicate();
+    assign();
+    answer(data, records);
+  };
+  const base::Bytes marker =
+      record::build_end_txn_marker({.commit = true}, base::ProducerId(2), base::ProducerEpoch(0),
+                                   1000, base::Offset(2), base::LeaderEpoch(5));
+  copy({}, open.build());
+  copy(aborting, marker);
+  copy({}, marker);
+  copy(aborting, batch(3, 5));
   EXPECT_EQ(end(), base::Offset(4));
   EXPECT_EQ(stops, Stops(2, FeedStop::Kind::kPassesLoss));
   EXPECT_EQ(aborts, std::vector(2, Gap{base::Offset(1), base::Offset(2)}));
