@@ -30,6 +30,7 @@ class Script:
         """Returns the log's end."""
         for word in words.split():
             if word == "R":
+                await_remote(self.topic)  # The earlier leader must have uploaded the transaction.
                 self.topic.node.restart()
                 self.topic.reconnect()
                 continue
@@ -143,6 +144,7 @@ def give_up_segments(script: str, outcome: str, restarts: bool, sites: TieredSit
 
 def run_mirror_gaps(suite: Suite, sites: TieredSites) -> None:
     for script, outcome, restarts in (("p2 A2 B1 ^ !Aa !Bc !p3 A1 Ac B1 Ba p1", "follows", False),
+                                      ("p2 A1 B1 ^ !Bc Ac B1 Ba p1", "follows", False),
                                       ("p2 A2 ^ !Ac R !p1 p1", "reports", False),
                                       ("p2 !A1 ^ !Aa A1 Ac", "stops", True),
                                       ("p2 C1 !A1 !B1 ^ !Aa !Ba !Cc A1 Ac B1 Bc", "stops", False),

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "common/base/return_if_error.h"
@@ -22,7 +23,12 @@ struct IndexedTransactions {
 struct LostMarker {
   ProducerEntry producer;
   bool commits = false;
+  bool is_undecided = false;
+  std::optional<bool> next_commits;  // This is its producer's first marker behind the gap.
 };
+
+// A transaction that goes on behind a gap rarely spans more of them.
+constexpr int kSearchedSegmentsMax = 16;
 
 IndexedTransactions transactions_in(base::BytesView snapshot, base::Offset end,
                                     const std::vector<AbortedTxn>& aborted) {
@@ -62,12 +68,35 @@ bool has_later_leader(const RemoteSegment& last, const MarkerQuery& query) {
   });
 }
 
-// Every transaction that has ended in the gap has an offset there. Others may be among `lost`, so
-// the aborts get the offsets first. An empty batch precedes the markers if there is room, so that a
-// mirror that ends right before them can tell that they are not the original ones.
+// The gap has room for the transactions that have ended in it. The indexes do not always tell those
+// from the ones that end behind it, and only a marker with another outcome does harm there.
+io::Task<CopyResult<>> find_next_markers(PartitionObjects* objects, const MarkerQuery* query,
+                                         std::vector<LostMarker>* lost) {
+  const auto needs_offset = [](const LostMarker& each) {
+    return each.next_commits != each.commits;
+  };
+  const RemoteSegment* segment = query->manifest->find(query->gap.end);
+  for (int count = 0; segment != nullptr && count < kSearchedSegmentsMax; ++count) {
+    if (std::ranges::count_if(*lost, needs_offset) <= query->gap.end - query->gap.start) break;
+    const auto markers = co_await objects->first_markers(*segment);
+    if (!markers && markers.error().is_lost_object()) break;
+    CO_RETURN_IF_ERROR(markers);
+    for (LostMarker& each : *lost) {
+      const auto found = markers->find(each.producer.producer_id);
+      if (found != markers->end() && !each.next_commits) each.next_commits = found->second;
+    }
+    segment = query->manifest->find(segment->end);
+  }
+  co_return CopyResult<>();
+}
+
+// An abort without an offset is only in the index, and a mirror stops there. An empty batch
+// precedes the markers if there is room, so that a mirror that ends right before them can tell that
+// they are not the original ones.
 void encode_markers(const MarkerQuery& query, std::vector<LostMarker> lost, GapMarkers& out) {
   std::ranges::sort(lost, {}, [](const LostMarker& each) {
-    return std::pair(each.commits, each.producer.producer_id.value());
+    return std::tuple(each.next_commits == each.commits, each.is_undecided, each.commits,
+                      each.producer.producer_id.value());
   });
   RemoteSegment& segment = out.segment;
   segment.end = query.gap.end;
@@ -81,7 +110,7 @@ void encode_markers(const MarkerQuery& query, std::vector<LostMarker> lost, GapM
     at = at + 1;
   }
   base::Bytes aborted;
-  for (const auto& [open, commits] : lost) {
+  for (const auto& [open, commits, is_undecided, next_commits] : lost) {
     if (at < segment.end) {
       out.log += base::as_text(record::as_gap_marker(record::build_end_txn_marker(
           {.commit = commits, .coordinator_epoch = std::max(open.coordinator_epoch, 0)},
@@ -134,9 +163,11 @@ io::Task<CopyResult<GapMarkers>> build_gap_markers(PartitionObjects* objects, Ma
     if (after->aborted.contains(first) && before->is_known && !is_aborted && !out.undecided)
       out.undecided = {first, query.gap.start};
     if (after->open.contains(first) || after->aborted.contains(first)) continue;
-    lost.push_back({*each, knows_commits && !is_aborted});
-    if (!knows_commits && !is_aborted && !out.undecided) out.undecided = {first, query.gap.start};
+    lost.push_back({*each, knows_commits && !is_aborted, !knows_commits && !is_aborted});
+    if (lost.back().is_undecided && !out.undecided) out.undecided = {first, query.gap.start};
   }
+  const auto searched = co_await find_next_markers(objects, &query, &lost);
+  CO_RETURN_IF_ERROR(searched);
   if (!lost.empty() || query.ends_log) encode_markers(query, std::move(lost), out);
   co_return out;
 }

@@ -99,6 +99,17 @@ TEST_F(LostMarkers, TakeThePlaceOfMissingSegments) {
   EXPECT_EQ(open_losses(), "");
 }
 
+// Goal: the only offset of a gap goes to the transaction that has ended there.
+TEST_F(LostMarkers, AreNotDisplacedByOneThatFollowsTheGap) {
+  for (const int producer : {1, 2}) begin(producer);
+  for (const int producer : {2, 1}) end(producer, true);
+  auto& copier = lose_markers({2});
+  ASSERT_EQ(open_losses(), "gap: t-0, offsets 2 to 2");
+  losses.front().is_acknowledged = true;
+  run(copier);
+  EXPECT_EQ(markers_at(copier, 2), "2 commits 2; ");
+}
+
 // Goal: a restore that aborts a transaction because its commit is missing says so.
 TEST_F(LostMarkers, TheAbortOfARestoreIsReported) {
   shrink_isr(3);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -97,6 +98,8 @@ class PartitionObjects {
   // and the batches that follow it.
   io::Task<CopyResult<std::shared_ptr<ProducerStates>>> producers_at(
       std::shared_ptr<const Manifest> manifest, base::Offset end);
+  // Returns for each producer whether its first marker in the segment is a commit.
+  io::Task<CopyResult<std::map<base::ProducerId, bool>>> first_markers(RemoteSegment segment);
   // Returns an .indexes object that is made from the batches, and puts its layout into `segment`.
   io::Task<CopyResult<std::string>> rebuild_indexes(std::shared_ptr<const Manifest> manifest,
                                                     RemoteSegment* segment);

@@ -9,6 +9,7 @@
 #include "broker/tier/copy/partition_objects.h"
 #include "common/base/return_if_error.h"
 #include "common/io/task_scope.h"
+#include "common/record/control.h"
 
 namespace broker::tier {
 
@@ -25,6 +26,8 @@ struct PartitionObjects::Replay {
       if (batch->next_offset() > limit) break;
       const auto ended = producers->apply(*batch, 0);
       if (ended && ended->aborted) append_aborted_txn(aborted, ended->index_entry());
+      const auto marker = batch->is_control() ? record::parse_end_txn_marker(*batch) : std::nullopt;
+      if (marker) first_markers.emplace(batch->producer_id(), marker->commit);
       end = batch->next_offset();
       taken = reader.position();
     }
@@ -39,6 +42,7 @@ struct PartitionObjects::Replay {
   base::Offset end{0};
   base::Offset segment_end{0};
   base::Bytes aborted;
+  std::map<base::ProducerId, bool> first_markers;
   std::uint64_t size = 0;
   bool is_done = false;
   bool needs_more = false;
@@ -93,6 +97,14 @@ io::Task<CopyResult<base::Offset>> PartitionObjects::end_of_segments(std::int64_
     scanned_end_ = {last->id, seen ? (*seen)->end : last->start + 1};
   }
   co_return std::max(from, scanned_end_.second);
+}
+
+io::Task<CopyResult<std::map<base::ProducerId, bool>>> PartitionObjects::first_markers(
+    RemoteSegment segment) {
+  const auto seen = co_await replay(segment, segment.end,
+                                    std::make_shared<ProducerStates>(ProducerStates::Options{}));
+  CO_RETURN_IF_ERROR(seen);
+  co_return std::move((*seen)->first_markers);
 }
 
 io::Task<CopyResult<std::string>> PartitionObjects::read_indexes(RemoteSegment segment) {
