@@ -13,10 +13,16 @@ namespace broker {
 std::optional<SourceGap> SourceGap::before(base::BytesView records, base::Offset from) {
   record::BatchReader reader(records);
   auto batch = reader.next();
-  if (batch && batch->base_offset() > from)
-    return SourceGap{.start = from, .end = batch->base_offset()};
-  while (batch && !record::fills_gap(*batch)) batch = reader.next();
-  return batch ? std::optional(SourceGap{.start = from, .end = from}) : std::nullopt;
+  if (!batch) return std::nullopt;
+  const base::Offset end = std::max(from, batch->base_offset());
+  SourceGap gap{.start = from, .end = end, .filled_end = end};
+  for (; batch && record::fills_gap(*batch); batch = reader.next()) {
+    gap.filled_end = batch->next_offset();
+    const auto marker = batch->is_control() ? record::parse_end_txn_marker(*batch) : std::nullopt;
+    if (marker && !marker->commit) gap.aborted_in_fill.insert(batch->producer_id());
+  }
+  while (gap.filled_end == from && batch && !record::fills_gap(*batch)) batch = reader.next();
+  return gap.filled_end > from || batch ? std::optional(std::move(gap)) : std::nullopt;
 }
 
 std::optional<base::Bytes> SourceGap::with_markers(base::BytesView records) const {

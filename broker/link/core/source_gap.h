@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "broker/link/core/mirror_progress.h"
@@ -29,6 +30,9 @@ struct SourceGap {
   base::Offset source_start;
   base::Offset start;  // The mirror ends here.
   base::Offset end;
+  // The source has filled the offsets from `end` to here, and has aborted these producers there.
+  base::Offset filled_end;
+  std::set<base::ProducerId> aborted_in_fill;
   std::vector<Transaction> open;
 
   // Returns the gap before the batches that were fetched at `from`. It has no offsets if the source

@@ -71,6 +71,9 @@ TEST(SourceGap, IsFoundBeforeTheBatchesAndAmongThem) {
       {.commit = false}, base::ProducerId(2), base::ProducerEpoch(0), 1000, base::Offset(4));
   EXPECT_EQ(gap_at(4, marker), "");
   EXPECT_EQ(gap_at(4, record::as_gap_marker(marker)), "4 to 4");
+  const auto filled = SourceGap::before(record::as_gap_marker(marker), base::Offset(2));
+  EXPECT_EQ(filled.value().filled_end, base::Offset(5));
+  EXPECT_EQ(filled.value().aborted_in_fill, std::set{base::ProducerId(2)});
 }
 
 TEST(SourceGap, ALossCountsOnceTheMirrorReachesIt) {

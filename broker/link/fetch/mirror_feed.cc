@@ -101,7 +101,8 @@ std::optional<Followed> MirrorFeed::check_branch(const LeaderAnswer& answer) {
 std::expected<base::Bytes, FeedStop> MirrorFeed::pass_gap(const LeaderAnswer& answer) const {
   auto gap = SourceGap::before(answer.records, answer.fetch_offset);
   if (!gap || options_.partition->config()->compacts) return {};
-  if (options_.gap && options_.gap->start == gap->start && options_.gap->end == gap->end) {
+  if (options_.gap && options_.gap->start == gap->start && options_.gap->end == gap->end &&
+      options_.gap->filled_end == gap->filled_end) {
     auto completed = options_.gap->with_markers(answer.records);
     if (!completed) return std::unexpected(FeedStop{.kind = FeedStop::Kind::kLostOpen});
     return gap->start < gap->end ? std::move(*completed) : base::Bytes();

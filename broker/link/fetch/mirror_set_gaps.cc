@@ -51,7 +51,9 @@ io::Task<client::Try<SourceGap::Marker>> MirrorSet::find_marker(
            });
   };
   if (!is_aborted_in(*before)) co_return kCommit;
-  const auto behind = co_await read_committed(asked, gap->end);
+  if (gap->aborted_in_fill.contains(transaction.producer_id)) co_return kNone;
+  // If the source had no room for an abort, its index has one among the filled offsets.
+  const auto behind = co_await read_committed(asked, gap->filled_end);
   CO_RETURN_IF_ERROR(behind);
   co_return is_aborted_in(*behind) ? kNone : kAbort;
 }

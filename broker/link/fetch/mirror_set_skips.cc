@@ -80,6 +80,13 @@ void MirrorSet::on_source_loss(Items::iterator at, FeedStop::Kind kind) {
     retry(at, proto::MirrorPartitionStatus::UNAVAILABLE,
           "The source has lost records or a transaction's outcome, and the mirror waits until that "
           "loss is stored. If `moldau loss list` is full, acknowledge some.");
+  } else if (kind == FeedStop::Kind::kLostOpen && item.is_in(meta::MirrorState::kResyncing) &&
+             item.emptied_attempt == item.mirror().attempt) {
+    halt(at, proto::MirrorPartitionStatus::INVALID_BATCH,
+         "The source lacks the marker of an aborted transaction in its gap at offset " +
+             std::to_string(item.partition->bounds().end.value()) +
+             ", so every copy would commit it. Save the earlier records with `moldau topic copy`, "
+             "and delete them at the source.");
   } else if (kind == FeedStop::Kind::kLostOpen) {
     item.has_lost_transaction = true;
     on_reused_epoch(at);
