@@ -67,7 +67,8 @@ bool MirrorSet::record_source_loss(LossReports& reports,
       *partition, lost,
       kind == meta::LossKind::kAborted
           ? "The link's source has aborted a transaction among these records, because its outcome "
-            "is unknown. It is aborted here too, unless the mirror already had its marker."
+            "is unknown. The mirror may have its real marker, so produce again only what "
+            "read_committed consumers skip here."
           : "The link's source has lost these records before they were copied, so consumers skip "
             "them here too. Transactions that were open before them may count as aborted.");
   loss.kind = kind;
