@@ -13,7 +13,7 @@ from harness.checks import Failed, equal
 from harness.minio import TieredSites
 from harness.node import Moldau
 from harness.suite import Suite
-from harness.wait import until, until_equal
+from harness.wait import until
 from tiered.backups import TIERED, consume, reported
 from tiered.prefixes import keys_of
 from tiered.raw_topic import LATEST, RawTopic, RawTransactions
@@ -70,8 +70,9 @@ def start_mirror(sites: TieredSites, node: Moldau, end: int) -> tuple[Moldau, li
 
 
 def expect_same_records(sites: TieredSites, node: Moldau, mirror: Moldau) -> None:
-    until_equal("the mirror's offsets", link.TIMEOUT, lambda: link.offsets(mirror.bootstrap, "orders"),
-                link.offsets(node.bootstrap, "orders"))
+    until("the mirror has the source's offsets", link.TIMEOUT,  # It refuses clients during a resync.
+          lambda: link.offsets(mirror.bootstrap, "orders") == link.offsets(node.bootstrap, "orders"),
+          retry_on=(Failed,))
     equal(*(consume(sites.commands(each.bootstrap), "orders") for each in (mirror, node)), "the mirror's records")
 
 
