@@ -33,7 +33,7 @@ inline base::Bytes as_gap_marker(base::Bytes marker) {
   return marker;
 }
 
-// Returns whether it is either of them.
+// Returns whether a broker has written this empty batch or marker in the place of lost ones.
 inline bool fills_gap(const BatchView& batch) {
   return (batch.count() == 0 || batch.is_control()) && batch.base_timestamp() == kGapTimestamp;
 }

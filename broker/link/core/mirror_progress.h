@@ -88,7 +88,7 @@ RangeVerdict judge_range(OffsetRange mirror, OffsetRange source, base::Offset fi
 // What the headers of fetched batches say. It stops at the first batch that does not parse.
 struct BatchSurvey {
   base::LeaderEpoch largest_epoch{-1};
-  bool was_compacted = false;  // Offsets from `from` on are missing, between batches or in one.
+  bool was_compacted = false;  // Offsets from `from` on are missing, or a batch fills a gap.
 };
 BatchSurvey survey_batches(base::BytesView records, base::Offset from);
 // Cuts the records off before the first batch whose base offset is not below `end`.

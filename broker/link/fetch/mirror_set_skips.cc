@@ -96,9 +96,8 @@ void MirrorSet::on_source_loss(Items::iterator at, FeedStop::Kind kind) {
         at,
         "The source has lost records, and the mirror has the only copy of some. `moldau loss list "
         "--all` at the source names them, and transactions that were open before them may count as "
-        "aborted "
-        "there. Read them here, and then run `moldau link resync` to drop all records here and "
-        "copy the source's again. `moldau link failover` keeps them.");
+        "aborted there. Read them here, and then run `moldau link resync` to drop all records here "
+        "and copy the source's again. `moldau link failover` keeps them.");
   } else if (kind == FeedStop::Kind::kLostLast) {
     // The source has filled the gap, and aborted its transactions, in the lost records' epochs.
     on_reused_epoch(at);

@@ -27,7 +27,7 @@ struct LostMarker {
   std::optional<bool> next_commits;  // This is its producer's first marker behind the gap.
 };
 
-// A transaction that goes on behind a gap rarely spans more of them.
+// A transaction that goes on behind a gap rarely spans more segments.
 constexpr int kSearchedSegmentsMax = 16;
 
 IndexedTransactions transactions_in(base::BytesView snapshot, base::Offset end,
