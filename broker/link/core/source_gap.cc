@@ -1,14 +1,23 @@
 #include "broker/link/core/source_gap.h"
 
 #include <algorithm>
-#include <map>
-#include <tuple>
+#include <utility>
 
 #include "common/record/batch_view.h"
 #include "common/record/control.h"
 #include "common/record/gap_batch.h"
 
 namespace broker {
+namespace {
+
+bool has_room(const SourceGap& gap) {
+  const auto needs_offset = [](const auto& each) {
+    return each.marker != SourceGap::Marker::kNone;
+  };
+  return std::ranges::count_if(gap.open, needs_offset) <= gap.end - gap.start;
+}
+
+}  // namespace
 
 std::optional<SourceGap> SourceGap::before(base::BytesView records, base::Offset from) {
   record::BatchReader reader(records);
@@ -25,31 +34,36 @@ std::optional<SourceGap> SourceGap::before(base::BytesView records, base::Offset
   return gap.filled_end > from || batch ? std::optional(std::move(gap)) : std::nullopt;
 }
 
-std::optional<base::Bytes> SourceGap::with_markers(base::BytesView records) const {
-  std::map<base::ProducerId, Marker> next_markers;
+bool SourceGap::needs_next_markers() const {
+  return !has_room(*this) && std::ranges::any_of(open, [](const Transaction& each) {
+    return each.marker == Marker::kCommit && !each.has_next_marker;
+  });
+}
+
+base::Offset SourceGap::take_next_markers(base::BytesView records) {
+  base::Offset next = end;
   record::BatchReader reader(records);
   while (const auto batch = reader.next()) {
-    if (!batch->is_control()) continue;
-    if (const auto marker = record::parse_end_txn_marker(*batch))
-      next_markers.emplace(batch->producer_id(), marker->commit ? Marker::kCommit : Marker::kAbort);
+    next = batch->next_offset();
+    const auto marker = batch->is_control() ? record::parse_end_txn_marker(*batch) : std::nullopt;
+    if (!marker) continue;
+    const auto ended = std::ranges::find(open, batch->producer_id(), &Transaction::producer_id);
+    if (ended == open.end() || std::exchange(ended->has_next_marker, true)) continue;
+    if (ended->marker == (marker->commit ? Marker::kCommit : Marker::kAbort))
+      ended->marker = Marker::kNone;
   }
-  std::vector<Transaction> ended = open;
-  std::erase_if(ended, [&](const Transaction& each) {
-    const auto next = next_markers.find(each.producer_id);
-    return each.marker == Marker::kNone ||
-           (next != next_markers.end() && next->second == each.marker);
-  });
-  // The gap has room for all that have ended in it, so those that certainly have come first.
-  std::ranges::sort(ended, {}, [&](const Transaction& each) {
-    return std::tuple(each.marker, !next_markers.contains(each.producer_id), each.last_offset);
-  });
-  if (std::ranges::count(ended, Marker::kUnknown, &Transaction::marker) > 0 ||
-      std::ranges::count(ended, Marker::kAbort, &Transaction::marker) > end - start)
+  return next;
+}
+
+std::optional<base::Bytes> SourceGap::with_markers(base::BytesView records) const {
+  SourceGap seen = *this;
+  seen.take_next_markers(records);
+  if (!has_room(seen) || std::ranges::count(open, Marker::kUnknown, &Transaction::marker) > 0)
     return std::nullopt;
   const auto first = record::BatchView::parse(records);
   base::Bytes all;
-  for (base::Offset at = start; const Transaction& each : ended) {
-    if (!first || at >= end) break;
+  for (base::Offset at = start; const Transaction& each : seen.open) {
+    if (!first || each.marker == Marker::kNone) continue;
     const base::Bytes marker = record::build_end_txn_marker(
         {.commit = each.marker == Marker::kCommit}, each.producer_id, each.producer_epoch,
         first->max_timestamp(), at, first->leader_epoch());

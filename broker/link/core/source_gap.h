@@ -2,7 +2,7 @@
 // would end such a transaction with its producer's next marker, and could commit aborted records.
 // It therefore asks the source how each one has ended, and writes that marker into the gap. A fetch
 // returns the batches of one segment, so such a gap precedes a response, unless the source has
-// filled it and left no room. The mirror stops if the source cannot tell an outcome, or if an abort
+// filled it and left no room. The mirror stops if the source cannot tell an outcome, or if a marker
 // does not fit. This is pure.
 #pragma once
 
@@ -25,6 +25,7 @@ struct SourceGap {
     base::Offset last_offset;  // This is its last record in the mirror.
     // A transaction that commits behind the gap may get a marker too, and then has two parts.
     Marker marker = Marker::kNone;
+    bool has_next_marker = false;  // The first marker of its producer behind the gap was seen.
   };
 
   base::Offset source_start;
@@ -38,6 +39,11 @@ struct SourceGap {
   // Returns the gap before the batches that were fetched at `from`. It has no offsets if the source
   // has filled it.
   static std::optional<SourceGap> before(base::BytesView records, base::Offset from);
+  // Returns whether the gap is too short, and a commit may still turn out to lie behind it.
+  bool needs_next_markers() const;
+  // Takes the source's batches from `end` on, and returns the offset of those that follow them.
+  // A transaction needs no marker in the gap if its producer's next one has the same outcome.
+  base::Offset take_next_markers(base::BytesView records);
   // Returns the batches, which begin at `end`, behind the markers that they lack. Returns nothing
   // if the mirror must stop.
   std::optional<base::Bytes> with_markers(base::BytesView records) const;

@@ -13,17 +13,26 @@ namespace {
 
 using GapMarker = SourceGap::Marker;
 
-// Producer n has the nth outcome. The source's next batch is an abort of producer 2, at offset 10.
-std::string markers_in_gap(std::int64_t start, const std::vector<GapMarker>& outcomes) {
+// Producer n has the nth outcome.
+SourceGap gap_until_ten(std::int64_t start, const std::vector<GapMarker>& outcomes) {
   SourceGap gap{.start = base::Offset(start), .end = base::Offset(10)};
   for (const GapMarker outcome : outcomes) {
     const std::int64_t number = std::ssize(gap.open) + 1;
     gap.open.push_back(
         {base::ProducerId(number), base::ProducerEpoch(0), base::Offset(number), outcome});
   }
-  const auto all = gap.with_markers(
-      record::build_end_txn_marker({.commit = false}, base::ProducerId(2), base::ProducerEpoch(0),
-                                   1000, gap.end, base::LeaderEpoch(4)));
+  return gap;
+}
+
+base::Bytes marker_of_source(std::int64_t offset, std::int64_t producer, bool commits) {
+  return record::build_end_txn_marker({.commit = commits}, base::ProducerId(producer),
+                                      base::ProducerEpoch(0), 1000, base::Offset(offset),
+                                      base::LeaderEpoch(4));
+}
+
+// The source's next batch is an abort of producer 2, at offset 10.
+std::string markers_in_gap(const SourceGap& gap) {
+  const auto all = gap.with_markers(marker_of_source(10, 2, false));
   if (!all) return "stops";
   std::string text;
   record::BatchReader reader(*all);
@@ -36,23 +45,35 @@ std::string markers_in_gap(std::int64_t start, const std::vector<GapMarker>& out
   return text;
 }
 
+std::string markers_in_gap(std::int64_t start, const std::vector<GapMarker>& outcomes) {
+  return markers_in_gap(gap_until_ten(start, outcomes));
+}
+
 TEST(SourceGap, GetsOnlyTheMarkersThatTheSourceLacks) {
   using enum GapMarker;
   EXPECT_EQ(markers_in_gap(5, {kNone, kAbort}), "10 aborts 2; ");
-  EXPECT_EQ(markers_in_gap(5, {kCommit, kAbort, kAbort}), "5 aborts 3; 6 commits 1; 10 aborts 2; ");
+  EXPECT_EQ(markers_in_gap(5, {kCommit, kAbort, kAbort}), "5 commits 1; 6 aborts 3; 10 aborts 2; ");
 }
 
-TEST(SourceGap, GivesItsOffsetsToTransactionsThatHaveCertainlyEnded) {
+// Goal: only a producer's first marker behind the gap counts.
+TEST(SourceGap, LooksForCommitsBehindItUntilTheOthersFit) {
   using enum GapMarker;
-  EXPECT_EQ(markers_in_gap(8, {kCommit, kCommit, kAbort}),
-            "8 aborts 3; 9 commits 2; 10 aborts 2; ");
+  EXPECT_FALSE(gap_until_ten(7, {kCommit, kCommit, kAbort}).needs_next_markers());
+  SourceGap gap = gap_until_ten(8, {kCommit, kCommit, kAbort});
+  for (const auto& marker : {marker_of_source(10, 2, false), marker_of_source(11, 2, true)})
+    gap.take_next_markers(marker);
+  EXPECT_TRUE(gap.needs_next_markers());
+  EXPECT_EQ(gap.take_next_markers(marker_of_source(12, 1, true)), base::Offset(13));
+  EXPECT_FALSE(gap.needs_next_markers());
+  EXPECT_EQ(markers_in_gap(gap), "8 commits 2; 9 aborts 3; 10 aborts 2; ");
 }
 
-TEST(SourceGap, StopsTheMirrorIfAnOutcomeIsUnknownOrAnAbortDoesNotFit) {
+TEST(SourceGap, StopsTheMirrorIfAnOutcomeIsUnknownOrAMarkerDoesNotFit) {
   using enum GapMarker;
   EXPECT_EQ(markers_in_gap(5, {kCommit, kUnknown}), "stops");
   EXPECT_EQ(markers_in_gap(9, {kAbort, kNone, kAbort}), "stops");
-  EXPECT_EQ(markers_in_gap(10, {kCommit, kAbort}), "10 aborts 2; ");
+  EXPECT_EQ(markers_in_gap(10, {kCommit, kAbort}), "stops");
+  EXPECT_EQ(markers_in_gap(10, {kNone, kAbort}), "10 aborts 2; ");
 }
 
 TEST(SourceGap, IsFoundBeforeTheBatchesAndAmongThem) {

@@ -213,14 +213,17 @@ class MirrorSet {
     std::string subject() const;
   };
   using CheckAnswer = std::shared_ptr<const client::FetchAnswer>;
+  std::int32_t bytes_per_check() const;
   // The answer may have an error code.
   io::Task<client::Try<CheckAnswer>> fetch_for_check(Asked asked, CheckRead read);
 
   // These are in mirror_set_gaps.cc.
   io::Task<void> ask_about_gap(Asked asked, SourceGap gap);
+  io::Task<client::Try<void>> find_markers(Asked asked, SourceGap* gap);
   io::Task<client::Try<SourceGap::Marker>> find_marker(Asked asked, const SourceGap* gap,
                                                        SourceGap::Transaction transaction);
-  io::Task<client::Try<CheckAnswer>> read_committed(Asked asked, base::Offset from);
+  // This fails unless the answer has a batch.
+  io::Task<client::Try<CheckAnswer>> read_batches(Asked asked, CheckRead read);
 
   // These are in mirror_set_comparisons.cc.
   MirrorFeed::Comparison comparison_for(Items::iterator at);

@@ -84,9 +84,9 @@ void MirrorSet::on_source_loss(Items::iterator at, FeedStop::Kind kind) {
   } else if (kind == FeedStop::Kind::kLostOpen && item.is_in(meta::MirrorState::kResyncing) &&
              item.emptied_attempt == item.mirror().attempt) {
     halt(at, proto::MirrorPartitionStatus::INVALID_BATCH,
-         "The source lacks the marker of an aborted transaction in its gap at offset " +
-             std::to_string(item.partition->bounds().end.value()) +
-             ", so every copy would commit it. Save the earlier records with `moldau topic copy`, "
+         "The source's gap at offset " + std::to_string(item.partition->bounds().end.value()) +
+             " has no room for the markers that are missing there, so every copy could give a "
+             "transaction another outcome. Save the earlier records with `moldau topic copy`, "
              "and delete them at the source.");
   } else if (kind == FeedStop::Kind::kLostOpen) {
     item.has_lost_transaction = true;

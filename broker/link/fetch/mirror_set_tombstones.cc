@@ -101,10 +101,7 @@ io::Task<void> MirrorSet::check_tombstones(Items::iterator at) {
 io::Task<client::Try<void>> MirrorSet::read_for_check(Asked asked,
                                                       std::shared_ptr<TombstoneCheck> check) {
   if (find(asked.key, asked.turn) == items_.end()) co_return client::Try<void>();
-  const auto bytes = static_cast<std::int32_t>(std::min<std::int64_t>(
-      node_.config.link_fetch_max_bytes,
-      link_.bytes_per_second > 0 ? link_.bytes_per_second / kChecksMax + 1 : INT32_MAX));
-  const CheckRead read{check->next_read()->is_source, check->next_read()->from, bytes};
+  const CheckRead read{check->next_read()->is_source, check->next_read()->from, bytes_per_check()};
   const auto fetched = co_await fetch_for_check(asked, read);
   if (!fetched) co_return std::unexpected(fetched.error());
   const CheckAnswer& answer = *fetched;
@@ -126,6 +123,12 @@ io::Task<client::Try<void>> MirrorSet::read_for_check(Asked asked,
   };
   if (co_await io::run_blocking(home(), std::move(take))) co_return client::Try<void>();
   co_return std::unexpected(admin::missing_from_response(read.subject()));
+}
+
+std::int32_t MirrorSet::bytes_per_check() const {
+  return static_cast<std::int32_t>(std::min<std::int64_t>(
+      node_.config.link_fetch_max_bytes,
+      link_.bytes_per_second > 0 ? link_.bytes_per_second / kChecksMax + 1 : INT32_MAX));
 }
 
 std::string MirrorSet::CheckRead::subject() const {
