@@ -143,9 +143,8 @@ io::IoResult<void> GapFill::commit() {
 
 // ---- offsets that no replica has
 
-io::IoResult<std::vector<base::ProducerId>> GapFill::give_up(base::Offset until,
-                                                             std::vector<AbortedStart> open_later,
-                                                             base::LeaderEpoch leader_epoch) {
+io::IoResult<std::vector<AbortedStart>> GapFill::find_undecided(
+    base::Offset until, std::vector<AbortedStart> open_later) {
   RETURN_IF_ERROR(begin());
   const auto add_open = [&](const ProducerStates& producers) {
     for (const ProducerEntry* open : producers.with_open_transactions())
@@ -163,24 +162,28 @@ io::IoResult<std::vector<base::ProducerId>> GapFill::give_up(base::Offset until,
   for (const AbortedStart& open : open_later) {
     if (open.first_offset < gap_.from) going_on.insert(open.producer_id);
   }
-  std::vector<base::ProducerId> aborted;
+  std::vector<AbortedStart> undecided;
   for (const ProducerEntry* open : producers_.with_open_transactions()) {
-    if (!going_on.contains(open->producer_id)) aborted.push_back(open->producer_id);
+    if (!going_on.contains(open->producer_id) && !MUTANT("gap-leaves-transactions-open"))
+      undecided.push_back({open->producer_id, *open->current_txn_first_offset});
   }
-  if (MUTANT("gap-leaves-transactions-open")) aborted.clear();
-  if (std::ssize(aborted) > until - end_)
+  if (std::ssize(undecided) > until - end_)
     return misfit("too few offsets are lost to abort the transactions that are open", end_);
+  return undecided;
+}
+
+io::IoResult<void> GapFill::give_up(base::Offset until, const std::vector<AbortedStart>& aborted,
+                                    base::LeaderEpoch leader_epoch) {
   // Other replicas may still have values that the lost records had replaced here.
   if (config_.compacted) marks_.generation = next_generation(marks_.generation, leader_epoch);
-  for (const base::ProducerId id : aborted) {
-    const ProducerEntry& open = *producers_.find(id);
+  for (const AbortedStart& each : aborted) {
+    const ProducerEntry& open = *producers_.find(each.producer_id);
     append(record::as_gap_marker(record::build_end_txn_marker(
-        {.commit = false, .coordinator_epoch = std::max(open.coordinator_epoch, -1)}, id,
-        open.producer_epoch, timestamp_, end_, epoch_at_end())));
+        {.commit = false, .coordinator_epoch = std::max(open.coordinator_epoch, -1)},
+        open.producer_id, open.producer_epoch, timestamp_, end_, epoch_at_end())));
   }
   append_empty(std::min(until, gap_.from + kFilledOffsetsMax), true);
-  RETURN_IF_ERROR(commit());
-  return aborted;
+  return commit();
 }
 
 // Each leader epoch gets a batch, so that a copy of the log knows where it begins.

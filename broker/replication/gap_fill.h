@@ -29,12 +29,13 @@ class GapFill {
   // changed, and EBADMSG that the replica's records do not fit into it.
   io::IoResult<void> commit();
 
-  // Fills the gap up to `until` without records, instead of add() and commit(). Transactions whose
-  // markers may be among the lost records are aborted, and their producers are returned. Other
-  // replicas know that those in `open_later` go on behind `until`.
-  io::IoResult<std::vector<base::ProducerId>> give_up(base::Offset until,
-                                                      std::vector<AbortedStart> open_later,
-                                                      base::LeaderEpoch leader_epoch);
+  // These two fill the gap up to `until` without records, instead of add() and commit().
+  // The first changes nothing, and returns the transactions whose markers may be among the lost
+  // records, oldest first. Other replicas know that those in `open_later` go on behind `until`.
+  io::IoResult<std::vector<AbortedStart>> find_undecided(base::Offset until,
+                                                         std::vector<AbortedStart> open_later);
+  io::IoResult<void> give_up(base::Offset until, const std::vector<AbortedStart>& aborted,
+                             base::LeaderEpoch leader_epoch);
 
  private:
   io::IoResult<void> begin();

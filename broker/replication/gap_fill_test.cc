@@ -44,6 +44,16 @@ class GapFillTest : public GapTest {
     }
     return filling.commit();
   }
+  // Returns the producers and first offsets of the transactions that it has aborted.
+  std::string give_up(std::int64_t until, const std::vector<AbortedStart>& open_later = {}) {
+    GapFill filling = fill();
+    const auto undecided = filling.find_undecided(Offset(until), open_later);
+    if (!undecided || !filling.give_up(Offset(until), *undecided, leader_epoch)) return "fails";
+    std::string text;
+    for (const auto& [id, first] : *undecided)
+      text += std::to_string(id.value()) + ":" + std::to_string(first.value()) + " ";
+    return text;
+  }
   void expect_as_before() {
     EXPECT_EQ(log->next_gap(), std::nullopt);
     for (const auto& [offset, bytes] : batches)
@@ -142,7 +152,7 @@ TEST_F(GapFillTest, IndexesTheMarkersBehindTheGap) {
 // Goal: only a transaction whose marker is lost is aborted, and each leader epoch keeps a batch.
 TEST_F(GapFillTest, GivesUpRecordsWithoutExposingAnyTransaction) {
   lose({3});
-  EXPECT_EQ(fill().give_up(Offset(6), {}, leader_epoch), std::vector{base::ProducerId(7)});
+  EXPECT_EQ(give_up(6), "7:1 ");
   lose({});
   EXPECT_EQ(log->next_gap(), std::nullopt);
   EXPECT_EQ(aborted(0, 15), "7:1-3 ");
@@ -156,8 +166,15 @@ TEST_F(GapFillTest, GivesUpRecordsWithoutExposingAnyTransaction) {
 TEST_F(GapFillTest, KeepsATransactionThatIsOpenOnAnotherReplica) {
   ASSERT_TRUE(disk.remove(segment_path(directory, Offset(6), ".snapshot")));
   lose({3});
-  EXPECT_EQ(fill().give_up(Offset(6), {{base::ProducerId(8), Offset(2)}}, leader_epoch),
-            std::vector{base::ProducerId(7)});
+  EXPECT_EQ(give_up(6, {{base::ProducerId(8), Offset(2)}}), "7:1 ");
+}
+
+// Goal: without a snapshot behind the gap, every open transaction is named before it is aborted.
+TEST_F(GapFillTest, NamesAllTransactionsThatMayHaveEndedInTheGap) {
+  ASSERT_TRUE(disk.remove(segment_path(directory, Offset(6), ".snapshot")));
+  lose({3});
+  EXPECT_EQ(give_up(4), "fails");
+  EXPECT_EQ(give_up(6), "7:1 8:2 ");
 }
 
 // Goal: a segment that is put back from a backup does not use the index of the one that replaced
@@ -166,7 +183,7 @@ TEST_F(GapFillTest, ARestoredFileGetsItsOwnTransactionIndex) {
   const std::string path = segment_path(directory, Offset(3), ".log");
   const std::string backup = disk.read_file(path).value();
   lose({3});
-  ASSERT_TRUE(fill().give_up(Offset(6), {}, leader_epoch));
+  ASSERT_EQ(give_up(6), "7:1 ");
   ASSERT_TRUE(disk.replace_file(path, backup));
   lose({});
   expect_as_before();

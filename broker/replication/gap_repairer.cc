@@ -195,49 +195,68 @@ io::Task<io::IoResult<void>> GapRepairer::copy_from(base::BrokerId broker,
   co_return done;
 }
 
+// Returns whether the metadata has the losses.
+bool GapRepairer::record_losses(const Partition& partition, Gap lost, bool moves_start,
+                                const std::vector<AbortedStart>& aborted) {
+  meta::Loss loss{.kind = meta::LossKind::kSkipped,
+                  .topic = partition.topic(),
+                  .topic_id = partition.topic_id(),
+                  .partition = partition.index(),
+                  .start = lost.from,
+                  .end = lost.until,
+                  .message =
+                      "The file of a segment is missing and no replica has its records, so "
+                      "consumers skip them. "
+                      "Transactions that were open before them may count as aborted."};
+  if (moves_start) loss.message += " If a link has copied them, acknowledging deletes that copy.";
+  const bool is_recorded = node_.loss_reports->record(loss);
+  if (aborted.empty() || MUTANT("gap-aborts-without-a-report")) return is_recorded;
+  loss.kind = meta::LossKind::kAborted;
+  loss.start = aborted.front().first_offset;
+  loss.end = lost.from;
+  loss.message = meta::kOutcomeIsUnknown;
+  return node_.loss_reports->record(loss) && is_recorded;
+}
+
 // Lost records at the log's start are deleted, which consumers notice as they do after retention.
 io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> partition, Gap gap,
                                                     Lacking lacking) {
+  const auto failed = [&](const io::IoError& error) {
+    note_disk_failure(*partition, error);
+    return error.code == ECANCELED ? Attempt{}
+                                   : Attempt{.kind = Attempt::Kind::kFailed, .why = error.what};
+  };
   const Partition::Bounds bounds = partition->bounds();
-  base::Offset until = lacking.until;
-  const bool moves_start = gap.from == bounds.start && until <= bounds.visible;
-  std::string message =
-      "The file of a segment is missing and no replica has its records, so consumers skip them. "
-      "Transactions that were open before them may count as aborted.";
-  if (moves_start) message += " If a link has copied them, acknowledging deletes that copy.";
-  const bool is_recorded = node_.loss_reports->record({.kind = meta::LossKind::kSkipped,
-                                                       .topic = partition->topic(),
-                                                       .topic_id = partition->topic_id(),
-                                                       .partition = partition->index(),
-                                                       .start = gap.from,
-                                                       .end = until,
-                                                       .message = std::move(message)});
-  if (!is_recorded) co_return Attempt{};
-  std::string aborted;
-  if (moves_start) {
+  Gap lost{gap.from, lacking.until};
+  std::string producers;
+  if (gap.from == bounds.start && lost.until <= bounds.visible) {
+    if (!record_losses(*partition, lost, /*moves_start=*/true, {})) co_return Attempt{};
     co_await io::wait_for<void>(
-        [&](auto done) { node_.hosting->move_starts({{partition, until}}, std::move(done)); });
-    if (partition->bounds().start < until) co_return Attempt{};
+        [&](auto done) { node_.hosting->move_starts({{partition, lost.until}}, std::move(done)); });
+    if (partition->bounds().start < lost.until) co_return Attempt{};
   } else {
     const auto fill =
         std::make_shared<GapFill>(cleanable_logs({partition}).front(), gap, node_.clock.wall_ms());
+    const auto aborted = co_await io::run_blocking(
+        home_, [fill, lacking] { return fill->find_undecided(lacking.until, lacking.open_later); });
+    // The loss also shows a gap that cannot be filled.
+    const bool is_recorded = record_losses(*partition, lost, /*moves_start=*/false,
+                                           aborted.value_or(std::vector<AbortedStart>()));
+    if (!aborted) co_return failed(aborted.error());
+    if (!is_recorded) co_return Attempt{};
     const auto done =
-        co_await io::run_blocking(home_, [fill, lacking, epoch = bounds.leader_epoch] {
-          return fill->give_up(lacking.until, lacking.open_later, epoch);
+        co_await io::run_blocking(home_, [fill, lost, aborted, epoch = bounds.leader_epoch] {
+          return fill->give_up(lost.until, *aborted, epoch);
         });
-    if (!done && done.error().code == ECANCELED) co_return Attempt{};
-    if (!done) {
-      note_disk_failure(*partition, done.error());
-      co_return Attempt{.kind = Attempt::Kind::kFailed, .why = done.error().what};
-    }
-    for (const base::ProducerId id : *done)
-      aborted += (aborted.empty() ? "" : ",") + std::to_string(id.value());
-    until = fill->end();
+    if (!done) co_return failed(done.error());
+    for (const AbortedStart& each : *aborted)
+      producers += (producers.empty() ? "" : ",") + std::to_string(each.producer_id.value());
+    lost.until = fill->end();
   }
   node_.diag.error("log", "no replica has a missing segment, so consumers continue behind it",
                    {{"partition", partition->name().to_string()},
-                    {"offsets", Gap{gap.from, until}.to_string()},
-                    {"aborted_producers", aborted.empty() ? "none" : aborted}});
+                    {"offsets", lost.to_string()},
+                    {"aborted_producers", producers.empty() ? "none" : producers}});
   co_return Attempt{.kind = Attempt::Kind::kShortened};
 }
 

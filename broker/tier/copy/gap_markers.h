@@ -13,10 +13,6 @@
 
 namespace broker::tier {
 
-inline constexpr const char* kOutcomeIsUnknown =
-    "A transaction among these records may have lost its marker in the gap that follows them. Its "
-    "outcome is unknown, so it is aborted, and read_committed consumers skip its records.";
-
 struct MarkerQuery {
   std::shared_ptr<const Manifest> manifest;  // It has the segment before the gap.
   OffsetRange gap;
@@ -32,7 +28,7 @@ struct GapMarkers {
   RemoteSegment segment;  // The caller sets `id` and `copied_ms`.
   std::string log;        // It is empty if the gap needs no segment.
   std::string indexes;
-  std::optional<OffsetRange> undecided;  // The caller reports these with kOutcomeIsUnknown.
+  std::optional<OffsetRange> undecided;  // The caller reports these with meta::kOutcomeIsUnknown.
 };
 
 // It only reads.

@@ -4,7 +4,6 @@
 #include <string_view>
 #include <utility>
 
-#include "broker/tier/copy/gap_markers.h"
 #include "common/meta/reportable_text.h"
 #include "common/text/when.h"
 
@@ -83,7 +82,7 @@ bool PartitionLosses::record_cut(const Manifest& manifest, base::Offset from) {
 }
 
 bool PartitionLosses::record_abort(const OffsetRange& range) {
-  return host_.record_loss(loss_of(LossKind::kAborted, range, kOutcomeIsUnknown));
+  return host_.record_loss(loss_of(LossKind::kAborted, range, meta::kOutcomeIsUnknown));
 }
 
 void PartitionLosses::record_drop(const OffsetRange& range) {

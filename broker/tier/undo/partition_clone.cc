@@ -149,7 +149,7 @@ class PartitionClone {
       append(manifest, segment, manifest_->epochs);
     }
     if (const auto& range = markers->undecided)
-      out->missing.push_back({range->start, range->end, kOutcomeIsUnknown});
+      out->missing.push_back({range->start, range->end, meta::kOutcomeIsUnknown});
     co_return CopyResult<>();
   }
 

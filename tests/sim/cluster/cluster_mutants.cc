@@ -92,6 +92,7 @@ constexpr Defect kDefects[] = {
     {"recovery-believes-txn-indexes", 6, sim::run_lost_segments},
     {"gap-mixes-any-logs", 130, sim::run_lost_segments},
     {"gap-leaves-transactions-open", 27, sim::run_lost_segments},
+    {"gap-aborts-without-a-report", 27, sim::run_lost_segments},
     {"gap-trusts-compacted-indexes", 16, sim::run_lost_segments},
     {"gap-forgets-the-bucket", 8, sim::run_lost_segments},
     {"gap-forgets-absent-replicas", 3, sim::run_lost_segments},

@@ -1,7 +1,8 @@
 // Brokers are stopped one after another while transactions run, and several of them then lose old
 // segments of a plain, a compacted or a tiered topic, or a transaction index. The last in-sync
 // replica starts first. A consumer never gets an aborted record, and never passes a record that a
-// replica or the bucket still has. In the end all replicas are in sync and agree.
+// replica or the bucket still has, or that no loss names. In the end all replicas are in sync and
+// agree.
 #include <algorithm>
 #include <chrono>
 #include <map>
@@ -296,14 +297,23 @@ class LostSegmentsRun : private OwnedBucket, private OperatedCluster {
     return std::distance(kept_.lower_bound(offset), kept_.lower_bound(end)) == end - offset;
   }
 
+  bool is_reported(base::Offset offset) {
+    const meta::ImagePtr image = cluster.image();
+    const auto losses = meta::losses_of(*image, image->topic(kLossy)->id, 0);
+    return std::ranges::any_of(losses,
+                               [&](auto* at) { return at->start <= offset && offset < at->end; });
+  }
+
   void check_consumer(const Consumption& consumed) {
     for (const auto& [offset, each] : consumed.records)
       expect(each.value != "aborted",
              "the aborted record at " + std::to_string(offset) + " is read");
     for (const auto& [offset, each] : before_.records) {
-      if (is_compacted_ || offset >= consumed.position || !must_be_read(offset, each)) continue;
-      expect(consumed.records.contains(offset),
-             "the record at " + std::to_string(offset) + " is skipped");
+      if (is_compacted_ || offset >= consumed.position || consumed.records.contains(offset))
+        continue;
+      const std::string skipped = "the record at " + std::to_string(offset) + " is skipped";
+      expect(!must_be_read(offset, each), skipped);
+      expect(is_reported(base::Offset(offset)), skipped + ", and no loss names it");
     }
   }
 
