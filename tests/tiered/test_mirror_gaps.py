@@ -11,7 +11,7 @@ from pathlib import Path
 from harness import link
 from harness.checks import Failed, equal
 from harness.minio import TieredSites
-from harness.node import Moldau
+from harness.node import Moldau, Node
 from harness.suite import Suite
 from harness.wait import until
 from tiered.backups import TIERED, consume, reported
@@ -21,7 +21,7 @@ from tiered.test_gaps import await_remote, gaps, start
 
 
 class Script:
-    def __init__(self, node: Moldau, is_tiered: bool) -> None:
+    def __init__(self, node: Node, is_tiered: bool) -> None:
         self.topic, self.is_tiered = RawTopic(node, "orders"), is_tiered
         self.writers: dict[str, RawTransactions] = {}
         self.lost: list[int] = []  # These are the first offsets of the segments that get lost.
@@ -59,7 +59,7 @@ class Script:
         writer.sequence += int(action)
 
 
-def start_mirror(sites: TieredSites, node: Moldau, end: int) -> tuple[Moldau, link.Link]:
+def start_mirror(sites: TieredSites, node: Node, end: int) -> tuple[Moldau, link.Link]:
     mirror = sites.new_moldau()
     mirror.start()
     copying = sites.link(mirror.bootstrap, "copying")
@@ -69,21 +69,20 @@ def start_mirror(sites: TieredSites, node: Moldau, end: int) -> tuple[Moldau, li
     return mirror, copying
 
 
-def expect_same_records(sites: TieredSites, node: Moldau, mirror: Moldau) -> None:
+def expect_same_records(sites: TieredSites, node: Node, mirror: Moldau) -> None:
     until("the mirror has the source's offsets", link.TIMEOUT,  # It refuses clients during a resync.
           lambda: link.offsets(mirror.bootstrap, "orders") == link.offsets(node.bootstrap, "orders"),
           retry_on=(Failed,))
     equal(*(consume(sites.commands(each.bootstrap), "orders") for each in (mirror, node)), "the mirror's records")
 
 
-def lose_local_segments(script: str, policy: str, sites: TieredSites) -> None:
-    """The source loses its producer snapshots too."""
-    node = sites.new_moldau()
+def lose_local_segments(sites: TieredSites, node: Node, script: str, policy: str = "delete",
+                        keeps_snapshots: bool = False) -> tuple[Moldau, link.Link, int]:
+    """Returns the mirror, its link, and where it ended before the loss."""
     node.start()
-    source = sites.commands(node.bootstrap)
-    source.run("topic", "create", "orders", "-c", "internal.segment.bytes=130", "-c", f"cleanup.policy={policy}",
-               "-c", "min.compaction.lag.ms=3600000")
     writing, (before, behind) = Script(node, is_tiered=False), script.split("^")
+    equal(writing.topic.create({"internal.segment.bytes": "130", "cleanup.policy": policy,
+                                "min.compaction.lag.ms": "3600000"}), 0, "the error of the creation")
     mirror_end = writing.write(before)
     mirror, copying = start_mirror(sites, node, mirror_end)
     copying.run("pause")
@@ -91,13 +90,39 @@ def lose_local_segments(script: str, policy: str, sites: TieredSites) -> None:
     writing.write(behind)
     node.stop()
     for file in list(Path(node.partition_folder("orders", 0)).glob("0*.*")):
-        if int(file.name[:20]) in writing.lost or file.suffix == ".snapshot":
+        if int(file.name[:20]) in writing.lost or (file.suffix == ".snapshot" and not keeps_snapshots):
             file.unlink()
     node.start()
-    until("the source's last loss", link.TIMEOUT,
-          lambda: any(loss["end_offset"] > writing.lost[-1] for loss in reported(source, kind="skipped")))
+    if isinstance(node, Moldau):
+        until("the source's last loss", link.TIMEOUT, lambda: any(
+            loss["end_offset"] > writing.lost[-1] for loss in reported(sites.commands(node.bootstrap), kind="skipped")))
     mirror.start()
     copying.run("resume")
+    return mirror, copying, mirror_end
+
+
+def aborted_ranges(sites: TieredSites, node: Moldau) -> list[tuple[int, int]]:
+    losses = reported(sites.commands(node.bootstrap), kind="aborted")
+    return [(loss["start_offset"], loss["end_offset"]) for loss in losses]
+
+
+def follow_kafka(script: str, sites: TieredSites) -> None:
+    """Apache Kafka writes no marker into a gap."""
+    node = sites.new_kafka()
+    mirror, _, _ = lose_local_segments(sites, node, script, keeps_snapshots=True)
+    expect_same_records(sites, node, mirror)
+
+
+def report_local_abort(sites: TieredSites) -> None:
+    node = sites.new_moldau()
+    mirror, _, _ = lose_local_segments(sites, node, "p2 A2 B1 ^ !Ac !p1 Bc p1", keeps_snapshots=True)
+    expect_same_records(sites, node, mirror)
+    equal([aborted_ranges(sites, each) for each in (node, mirror)], [[(2, 5)]] * 2, "the aborts that both report")
+
+
+def stop_at_local_gap(script: str, policy: str, sites: TieredSites) -> None:
+    node = sites.new_moldau()
+    mirror, copying, mirror_end = lose_local_segments(sites, node, script, policy)
     until("the mirror stops", link.TIMEOUT, lambda: "missed-tombstones" in copying.describe())
     equal(link.offsets(mirror.bootstrap, "orders"), [(0, mirror_end)], "the offsets of the stopped mirror")
     copying.run("resync", "--yes")
@@ -139,8 +164,7 @@ def give_up_segments(script: str, outcome: str, restarts: bool, sites: TieredSit
     elif outcome == "stops":
         copying.run("resync", "--yes")
     expect_same_records(sites, node, mirror)
-    equal([(loss["start_offset"], loss["end_offset"]) for loss in reported(here, kind="aborted")],
-          [(2, 4)] if outcome == "reports" else [], "the aborts that the mirror reports")
+    equal(aborted_ranges(sites, mirror), [(2, 4)] if outcome == "reports" else [], "the aborts that the mirror reports")
 
 
 def run_mirror_gaps(suite: Suite, sites: TieredSites) -> None:
@@ -156,4 +180,8 @@ def run_mirror_gaps(suite: Suite, sites: TieredSites) -> None:
     for script, policy in (("p2 !A1 B1 ^ !Aa Bc A1 Ac p1", "delete"), ("p2 !A1 B1 ^ !Aa Bc A1 Ac p1", "compact"),
                            ("p2 !A1 p1 ^ !Aa !p1 A1 Ac p1", "delete")):
         sites.run(suite, f"gaps: with the policy {policy} and no bucket, a mirror stops in {script}",
-                  functools.partial(lose_local_segments, script, policy), long=True)
+                  functools.partial(stop_at_local_gap, script, policy), long=True)
+    sites.run(suite, "gaps: without a bucket, a source and its mirror report an abort", report_local_abort, long=True)
+    script = "p2 A1 B1 ^ !Bc B1 Ac Ba p1"
+    sites.run(suite, f"gaps: a mirror follows Apache Kafka in {script}",
+              functools.partial(follow_kafka, script), long=True)
