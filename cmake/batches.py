@@ -2,11 +2,11 @@
 the same options. A private name that another source of the batch also uses gets a number; where that is not safe, the
 two sources are kept apart. Writes the batches, and prints lines of CMake.
 
-usage: batches.py BUILD_FOLDER COLD_OPTIONS TEST_OPTIONS <TARGETS
+usage: batches.py BUILD_FOLDER COLD_OPTIONS TEST_OPTIONS [PATTERN...] <TARGETS
 
 Each line of TARGETS has a target, its build folder, the name of its copy with seeded defects if it has one, and its
 sources, with semicolons between them. TEST_OPTIONS are for sources that use GoogleTest, and COLD_OPTIONS for the others
-that are not on the data path."""
+that are not on the data path and match no PATTERN."""
 
 import collections
 import fnmatch
@@ -146,10 +146,10 @@ def plan(paths: list[str], size: int, renames: bool = False) -> list[list[str]]:
 
 
 class Planner:
-    def __init__(self, build: str, cold_options: str, test_options: str) -> None:
+    def __init__(self, build: str, cold_options: str, test_options: str, *patterns: str) -> None:
         self.build, self.cold_options, self.test_options = build, cold_options, test_options
         lines = read(str(ROOT / "cmake/data_path.txt")).splitlines()
-        self.data_path = [line for line in lines if line and not line.startswith("#")]
+        self.optimized = [*patterns, *(line for line in lines if line and not line.startswith("#"))]
 
     def is_generated(self, path: str) -> bool:
         return path.startswith(self.build + "/")
@@ -158,7 +158,7 @@ class Planner:
         if not self.is_generated(path) and "MOLDAU_PRECOMPILE_TESTS" in sections_of([path]):
             return self.test_options
         name = os.path.relpath(path, self.build if self.is_generated(path) else ROOT)
-        return "" if any(fnmatch.fnmatchcase(name, pattern) for pattern in self.data_path) else self.cold_options
+        return "" if any(fnmatch.fnmatchcase(name, pattern) for pattern in self.optimized) else self.cold_options
 
     def batches_of(self, sources: list[str], has_twin: bool) -> list[tuple[list[str], str]]:
         """Returns each batch with its options. The data path comes first."""

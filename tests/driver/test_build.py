@@ -17,7 +17,7 @@ def test_every_pattern_of_the_data_path_matches_a_source(tree):
     sources = subprocess.run(["git", "-c", f"safe.directory={ROOT}", "ls-files", "--cached", "--others",
                               "--exclude-standard", "*.cc"], cwd=ROOT, check=True, capture_output=True, text=True)
     names = [*sources.stdout.split(), "common/wire/batches/data_path.cc"]
-    patterns = batches.Planner(str(tree), "", "").data_path
+    patterns = batches.Planner(str(tree), "", "").optimized
     equal([pattern for pattern in patterns if not fnmatch.filter(names, pattern)], [], "patterns without a source")
 
 
