@@ -45,8 +45,10 @@ bool Loss::has_cause_of(const Loss& other) const {
 }
 
 bool Loss::covers(const Loss& other) const {
-  // Whoever gives up a gap must see exactly which records are missing.
-  if (kind == LossKind::kGap && (start != other.start || end != other.end)) return false;
+  // Whoever gives up a gap must see exactly which records are missing. Among the records
+  // of an acknowledged abort, another transaction may be aborted later.
+  const bool is_exact = kind == LossKind::kGap || (kind == LossKind::kAborted && is_acknowledged);
+  if (is_exact && (start != other.start || end != other.end)) return false;
   return start <= other.start && other.end <= end && has_cause_of(other);
 }
 

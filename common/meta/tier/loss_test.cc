@@ -27,6 +27,16 @@ TEST(GivenUpEnd, StopsAtTheFirstRecordThatMayBeRead) {
   EXPECT_EQ(end_from(7), 10);
 }
 
+TEST(Loss, AnAcknowledgedAbortDoesNotCoverALaterOneAmongItsRecords) {
+  Loss first = lost(LossKind::kAborted, 1, 8);
+  const Loss later = lost(LossKind::kAborted, 2, 5);
+  first.is_acknowledged = false;
+  EXPECT_TRUE(first.covers(later));
+  first.is_acknowledged = true;
+  EXPECT_FALSE(first.covers(later));
+  EXPECT_TRUE(first.covers(lost(LossKind::kAborted, 1, 8)));
+}
+
 // Goal: offsets that new records take, or whose records still exist, are not passed.
 TEST(GivenUpEnd, IgnoresTheOtherKinds) {
   using enum LossKind;
