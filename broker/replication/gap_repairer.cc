@@ -195,32 +195,25 @@ io::Task<io::IoResult<void>> GapRepairer::copy_from(base::BrokerId broker,
   co_return done;
 }
 
-// Returns whether the metadata has the losses.
-bool GapRepairer::record_losses(const Partition& partition, Gap lost, bool moves_start,
-                                const std::vector<AbortedStart>& aborted) {
-  meta::Loss loss{.kind = meta::LossKind::kSkipped,
-                  .topic = partition.topic(),
-                  .topic_id = partition.topic_id(),
-                  .partition = partition.index(),
-                  .start = lost.from,
-                  .end = lost.until,
-                  .message =
-                      "The file of a segment is missing and no replica has its records, so "
-                      "consumers skip them. "
-                      "Transactions that were open before them may count as aborted."};
-  if (moves_start) loss.message += " If a link has copied them, acknowledging deletes that copy.";
-  const bool is_recorded = node_.loss_reports->record(loss);
-  if (aborted.empty() || MUTANT("gap-aborts-without-a-report")) return is_recorded;
-  loss.kind = meta::LossKind::kAborted;
-  loss.start = aborted.front().first_offset;
-  loss.end = lost.from;
-  loss.message = meta::kOutcomeIsUnknown;
-  return node_.loss_reports->record(loss) && is_recorded;
+bool GapRepairer::record_loss(const Partition& partition, meta::LossKind kind, Gap offsets,
+                              std::string message) {
+  return node_.loss_reports->record({.kind = kind,
+                                     .topic = partition.topic(),
+                                     .topic_id = partition.topic_id(),
+                                     .partition = partition.index(),
+                                     .start = offsets.from,
+                                     .end = offsets.until,
+                                     .message = std::move(message)});
 }
 
 // Lost records at the log's start are deleted, which consumers notice as they do after retention.
 io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> partition, Gap gap,
                                                     Lacking lacking) {
+  using enum meta::LossKind;
+  const std::string missing = "The file of a segment is missing and no replica has its records";
+  const std::string skipped =
+      missing +
+      ", so consumers skip them. Transactions that were open before them may count as aborted.";
   const auto failed = [&](const io::IoError& error) {
     note_disk_failure(*partition, error);
     return error.code == ECANCELED ? Attempt{}
@@ -230,7 +223,9 @@ io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> p
   Gap lost{gap.from, lacking.until};
   std::string producers;
   if (gap.from == bounds.start && lost.until <= bounds.visible) {
-    if (!record_losses(*partition, lost, /*moves_start=*/true, {})) co_return Attempt{};
+    if (!record_loss(*partition, kSkipped, lost,
+                     skipped + " If a link has copied them, acknowledging deletes that copy."))
+      co_return Attempt{};
     co_await io::wait_for<void>(
         [&](auto done) { node_.hosting->move_starts({{partition, lost.until}}, std::move(done)); });
     if (partition->bounds().start < lost.until) co_return Attempt{};
@@ -239,10 +234,17 @@ io::Task<GapRepairer::Attempt> GapRepairer::give_up(std::shared_ptr<Partition> p
         std::make_shared<GapFill>(cleanable_logs({partition}).front(), gap, node_.clock.wall_ms());
     const auto aborted = co_await io::run_blocking(
         home_, [fill, lacking] { return fill->find_undecided(lacking.until, lacking.open_later); });
-    // The loss also shows a gap that cannot be filled.
-    const bool is_recorded = record_losses(*partition, lost, /*moves_start=*/false,
-                                           aborted.value_or(std::vector<AbortedStart>()));
+    if (!aborted && aborted.error().code == EBADMSG) {
+      record_loss(*partition, kSkipped, lost,
+                  missing + ". Consumers wait there, because " + aborted.error().what +
+                      ". Restore the files from a backup of the leader.");
+    }
     if (!aborted) co_return failed(aborted.error());
+    bool is_recorded = record_loss(*partition, kSkipped, lost, skipped);
+    if (!aborted->empty() && !MUTANT("gap-aborts-without-a-report")) {
+      const Gap open{aborted->front().first_offset, gap.from};
+      is_recorded = record_loss(*partition, kAborted, open, meta::kOutcomeIsUnknown) && is_recorded;
+    }
     if (!is_recorded) co_return Attempt{};
     const auto done =
         co_await io::run_blocking(home_, [fill, lost, aborted, epoch = bounds.leader_epoch] {

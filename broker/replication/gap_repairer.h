@@ -56,8 +56,9 @@ class GapRepairer {
                                          std::shared_ptr<Partition> partition, Gap gap,
                                          ReplicaRead read);
   io::Task<Attempt> give_up(std::shared_ptr<Partition> partition, Gap gap, Lacking lacking);
-  bool record_losses(const Partition& partition, Gap lost, bool moves_start,
-                     const std::vector<AbortedStart>& aborted);
+  // Returns whether the metadata has the loss.
+  bool record_loss(const Partition& partition, meta::LossKind kind, Gap offsets,
+                   std::string message);
   io::Task<ReplicaRead> read_from(base::BrokerId broker, std::shared_ptr<Partition> partition,
                                   base::Offset from);
   std::vector<base::BrokerId> sources_of(Partition& partition) const;
