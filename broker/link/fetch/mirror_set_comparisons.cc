@@ -182,18 +182,21 @@ void MirrorSet::resolve_losses(Items::iterator at) {
 // A follower that misses a truncation could not find it by the epochs either, so the log is
 // emptied.
 void MirrorSet::on_reused_epoch(Items::iterator at) {
-  constexpr const char* kMessage =
-      "The source has lost records that the mirror has, and its leader epochs do not show which, "
-      "as after a restore of its disks or the loss of a segment. The mirror may have the only "
-      "copy. "
-      "Run `moldau link resync` to drop all records here and copy the source's again, or `moldau "
-      "link failover` to keep them.";
   Item& item = at->second;
+  std::string message =
+      item.has_lost_transaction
+          ? "The source has lost records, and a transaction that is open here cannot get its "
+            "marker."
+          : "The source has lost records that the mirror has, and its leader epochs do not show "
+            "which, as after a restore of its disks or the loss of a segment.";
+  message +=
+      " The mirror may have the only copy. Run `moldau link resync` to drop all records here and "
+      "copy the source's again, or `moldau link failover` to keep them.";
   item.is_epoch_reused = true;
   enter(at, Phase::kWaiting);  // The stored loss must name the log's final end.
   step_soon();
-  if (!item.is_in(meta::MirrorState::kResyncing)) return halt_as_truncated(at, kMessage);
-  set_problem(item, proto::MirrorPartitionStatus::TRUNCATED, kMessage);
+  if (!item.is_in(meta::MirrorState::kResyncing)) return halt_as_truncated(at, message);
+  set_problem(item, proto::MirrorPartitionStatus::TRUNCATED, message);
   const base::Offset start = item.partition->bounds().start;
   drop(at, start, StartsOver{start});
 }

@@ -85,9 +85,9 @@ void MirrorSet::on_source_loss(Items::iterator at, FeedStop::Kind kind) {
              item.emptied_attempt == item.mirror().attempt) {
     halt(at, proto::MirrorPartitionStatus::INVALID_BATCH,
          "The source's gap at offset " + std::to_string(item.partition->bounds().end.value()) +
-             " has no room for the markers that are missing there, so every copy could give a "
+             " has no room for the markers that may be missing there, so a copy could give a "
              "transaction another outcome. Save the earlier records with `moldau topic copy`, "
-             "and delete them at the source.");
+             "delete them at the source, and resync again.");
   } else if (kind == FeedStop::Kind::kLostOpen) {
     item.has_lost_transaction = true;
     on_reused_epoch(at);
