@@ -129,6 +129,12 @@ def stop_at_local_gap(script: str, policy: str, sites: TieredSites) -> None:
     expect_same_records(sites, node, mirror)
 
 
+def settled_gaps(listed: list[dict], lost: list[int]) -> list[str]:
+    """Returns their IDs, or none yet. A gap that has grown is stored before the shorter one is withdrawn."""
+    counts = {sum(gap["start_offset"] <= offset < gap["end_offset"] for gap in listed) for offset in lost}
+    return [str(gap["id"]) for gap in listed if counts == {1}]
+
+
 def give_up_segments(script: str, outcome: str, restarts: bool, sites: TieredSites) -> None:
     minio = sites.start_minio()
     node, source = start(sites, minio)
@@ -148,9 +154,8 @@ def give_up_segments(script: str, outcome: str, restarts: bool, sites: TieredSit
     for offset in lost:
         if offset < mirror_end:
             minio.delete(keys[offset])
-    until("the gaps have all lost segments", link.TIMEOUT, lambda: all(
-        any(gap["start_offset"] <= offset < gap["end_offset"] for gap in gaps(source)) for offset in lost))
-    source.run("loss", "acknowledge", *(str(gap["id"]) for gap in gaps(source)), "--give-up")
+    ids = until("one gap has each lost segment", link.TIMEOUT, lambda: settled_gaps(gaps(source), lost))
+    source.run("loss", "acknowledge", *ids, "--give-up")
     if restarts:
         mirror.start()
     if outcome == "stops":
