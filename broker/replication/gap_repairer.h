@@ -18,6 +18,7 @@
 
 #include "broker/replication/replica_repairer.h"
 #include "common/io/task_scope.h"
+#include "common/meta/tier/loss.h"
 
 namespace broker {
 
