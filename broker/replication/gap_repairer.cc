@@ -14,6 +14,7 @@
 #include "broker/replication/gap_fill.h"
 #include "broker/replication/gap_producers.h"
 #include "common/base/mutant.h"
+#include "common/meta/tier/abort_message.h"
 
 namespace broker {
 namespace {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/meta/reportable_text.h"
+#include "common/meta/tier/abort_message.h"
 #include "common/text/when.h"
 
 namespace broker::tier {

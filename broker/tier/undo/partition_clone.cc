@@ -14,6 +14,7 @@
 #include "common/base/crc32c.h"
 #include "common/base/mutant.h"
 #include "common/base/return_if_error.h"
+#include "common/meta/tier/abort_message.h"
 #include "common/record/builder.h"
 
 namespace broker::tier {

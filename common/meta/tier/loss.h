@@ -27,10 +27,6 @@ inline constexpr std::size_t kLossesMax = 4000;
 inline constexpr std::size_t kLossTextBytesMax = 600;
 // The controller appends this to the message of a loss that a resync has resolved.
 inline constexpr std::string_view kResyncedSentence = " A resync has dropped them since.";
-// This is the message of a loss of the kind kAborted that ends at a gap.
-inline constexpr const char* kOutcomeIsUnknown =
-    "A transaction among these records may have lost its marker in the gap that follows them. Its "
-    "outcome is unknown, so it is aborted, and read_committed consumers skip its records.";
 
 // The numbers are stored in the metadata log.
 enum class LossKind : std::uint8_t {
